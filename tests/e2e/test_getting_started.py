@@ -33,7 +33,6 @@ class GettingStarted(TutorialTest):
         self.type(
             "export KITH_CLIENT_SECRET=of-this-test\n" + start.replace(GOOGLE, f"--provider oidc --issuer {issuer}")
         )
-        self.type("until kith health > /dev/null 2>&1; do kill -0 $!; sleep 0.1; done\n")
 
         wiki, ci = re.findall(r"<(http://\w+\.localhost:\d+)/>", page)
         browser = Browser(wiki).route(("127.0.0.1", port)).route(("127.0.0.1", port), ci)
@@ -44,7 +43,7 @@ class GettingStarted(TutorialTest):
 
         self.type(revoke)
         self.assertEqual([browser.get(f"{origin}/echo").status for origin in (wiki, ci)], [302, 302])
-        self.type(stop + "wait\n")
+        self.type(stop)
         self.assertFalse(responds(f"http://127.0.0.1:{port}"))
 
 

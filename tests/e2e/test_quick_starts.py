@@ -1,9 +1,9 @@
 """The pages of docs/start work word for word, with only the ports changed, and print what they show."""
 
-import collections
 import json
 import random
 import re
+import socket
 import types
 import urllib.parse
 
@@ -11,35 +11,21 @@ from harness import balancer, mcp, oidc
 from harness.bridge import Bridge
 from harness.browser import Browser
 from harness.cluster import PASSWORD
+from harness.model_provider import ModelProvider
 from harness.process import wait_until
+from harness.terminal import Terminal
 from harness.testing import program, seen_headers
-from tutorial import ROOT, TutorialTest
+from tutorial import ROOT, TutorialTest, is_free
 
 
 class QuickStarts(TutorialTest):
-    def follow(self, page):
-        ports = collections.defaultdict(lambda: str(self.run_.ports.next()))
-
-        def with_free_ports(text):
-            return re.sub(r"\b(808|990|945)\d\b", lambda found: ports[found[0]], text)
-
-        blocks = re.findall(r"```(sh|text)\n(.*?)```", with_free_ports((ROOT / "docs/start" / page).read_text()), re.S)
-        self.assertIn("text", dict(blocks))
-        output, folder = "", self.enter_empty_folder()
-        for kind, text in blocks:
-            if kind == "text":
-                self.assertIn(text.strip(), output)
-                continue
-            output = self.type(text)
-            if "kith init" in text:
-                for file in folder.glob("*.yaml"):
-                    file.write_text(with_free_ports(file.read_text()))
-
     def test_a_cluster(self):
         """Newcomers take the ports after the first node's, so the nodes get an address of their own."""
         address = "127." + ".".join(str(random.randint(1, 254)) for _ in range(3))
         page = (ROOT / "docs/start/cluster.md").read_text().replace("127.0.0.1", address + ":19450")
-        page = page.replace("kith init\n", f"kith init\nsed -i 's/127.0.0.1:/{address}:1/' kith.yaml\n")
+        page = page.replace(
+            "kith init --start\n", f"kith init\nsed -i 's/127.0.0.1:/{address}:1/' kith.yaml\nkith start\n"
+        )
         self.enter_empty_folder()
         blocks = re.findall(r"```(sh|text)\n(.*?)```", page, re.S)
         self.assertEqual(blocks[-1][0], "text")
@@ -50,27 +36,93 @@ class QuickStarts(TutorialTest):
                 self.assertIn(text.strip(), output)
 
     def test_models(self):
-        self.follow("models.md")
+        """Ann has a key and calls as Claude Code does. Bob has `kith login` and calls as Codex does."""
+        self.take_usual_ports()
+        provider, origin = ModelProvider(self.run_.ports.next()), f"http://localhost:{self.run_.ports.next()}"
+        self.addCleanup(provider.close)
+        text = (ROOT / "docs/start/models.md").read_text().replace("http://localhost:8080", origin)
+        init, move_in, _, report = re.findall(r"```sh\n(.*?)```", text, re.S)
+        self.enter_empty_folder()
+        init = re.sub(r"--models \w+", rf"\g<0>,{provider.url}/v1", init).strip() + " --models stand-in"
+        self.type(f"yes {provider.api_key} | {init}\n")
+        ann, bob = Browser(origin), Browser(origin)
+        for name, browser, link in zip(("ann", "bob"), (ann, bob), re.findall(r"http\S+", self.type(move_in))):
+            self.addCleanup(browser.close)
+            fill_in_forms(browser, browser.open(link), name)
+            page = fill_in_forms(browser, browser.open(re.search(r"<(http.*?)>", text)[1]), name)
+            self.assertIn(f"ANTHROPIC_BASE_URL={origin}", page.text)
+
+        def post(path, body, **headers):
+            headers |= {"Content-Type": "application/json", "X-Requested-With": "fetch"}
+            return ann.request("POST", path, body=json.dumps(body), headers=headers)
+
+        key = "Bearer " + post("/.kith/account/api/keys", {"name": "laptop"}).json()["value"]
+        terminal = Terminal(self.run_, program())
+        login, url, _ = terminal.begin_login("--browser", origin)
+        self.assertIn("You have signed in", bob.open(url).text)
+        self.assertEqual(login.wait_exit(60), 0, login.tail())
+        message = {"model": "claude-sonnet-4-5", "max_tokens": 100, "messages": [{"role": "user", "content": "Hi"}]}
+        for answer in (
+            post("/v1/messages", message, Authorization=key),
+            post("/v1/messages", {**message, "model": "stand-in"}, Authorization=key),
+            post("/v1/responses", {"model": "gpt-5", "input": "Hi"}, Authorization="Bearer " + terminal.token()),
+        ):
+            self.assertEqual(answer.status, 200, answer.text)
+
+        def limits():
+            return ann.get("/v1/kith/limits", headers={"Authorization": key}).json()
+
+        def costs():
+            return {row["team"]: row["total_cost"] for row in json.loads(self.type(report))}
+
+        wait_until(lambda: set(costs()) == {"/web", "/data"} and all(costs().values()), 60, lambda: self.type(report))
+        self.assertEqual([budget["amount"] for budget in limits()["budgets"]], [50])
+        self.assertAlmostEqual(limits()["budgets"][0]["spent"], costs()["/web"])
+        for groups, team in (("web,admin,Everyone,ops", "/ops/"), ("/eng/web", "/eng-web/"), ("admin", "/users/")):
+            self.type(f"kith users edit ann --groups {groups}\n")
+            wait_until(lambda: limits()["user_path"].startswith(team), 60, lambda: str(limits()))
+        self.type("sed -i 's/amount: 50/amount: 0.000001/' kith.yaml\nkith reload\n")
+        self.assertEqual(post("/v1/messages", message, Authorization=key).status, 429)
+        self.finish(text)
+
+    def finish(self, page):
+        self.assertEqual(self.type("kith validate 2>&1\n"), "configuration is valid")
+        status, well, stop = re.search(r'`(kith status)` says "(.*?)" `(.*?)`', page).groups()
+        self.assertIn(well, self.type(status + "\n"))
+        self.type(stop + "\n")
+
+    def test_a_start_that_fails_says_why_and_leaves_nothing_running(self):
+        self.take_usual_ports()
+        self.enter_empty_folder()
+        init = f"kith init --url http://localhost:{self.run_.ports.next()} --stdio time=cat --start --force"
+        for port, what in ((9900, "the node"), (8811, "the stdio bridge")):
+            with socket.create_server(("127.0.0.1", port)):
+                printed = self.type(init + " 2>&1 || echo status $?\n")
+            self.assertRegex(printed, rf"(?s){port}.* in use.*{what} did not start.*status 1")
+            self.assertTrue(is_free(9900) and is_free(8811))
+        self.assertIn("runs in the background", self.type("kith start\n"))
+        self.assertIn("runs already", self.type("kith start\n"))
+        self.type("kith restart\n")
+        self.assertFalse(is_free(8811))
+        self.assertIn("stopped the node", self.type(init + "\n"))
 
     def test_tools(self):
         """A client of the harness does what the page has Claude Code do."""
-        ports = {f":{usual}": f":{self.run_.ports.next()}" for usual in (8080, 8811, 9900)}
+        self.take_usual_ports()
+        ports = {":8080": f":{self.run_.ports.next()}"}
         bridge = Bridge(self.run_, program())
         places = {**ports, "http://127.0.0.1:8000": self.make_upstream().url, "uvx mcp-server-time": bridge.mock()}
         text = re.sub("|".join(places), lambda found: places[found[0]], (ROOT / "docs/start/tools.md").read_text())
-        init, start, invite, connect = re.findall(r"```sh\n(.*?)```", text, re.S)
-        self.assertEqual(len(re.findall(r"(?m)^## ", text)), 5)
+        init, connect = re.findall(r"```sh\n(.*?)```", text, re.S)
+        self.assertEqual(len(re.findall(r"(?m)^## ", text)), 4)
         folder, resource = self.enter_empty_folder(), re.search(r"http\S*://\S+", connect)[0]
         body = {"content": {"application/json": {"schema": {"properties": {"amount": {"type": "number"}}}}}}
         paths = {"/echo": {"post": {"operationId": "pay", "requestBody": body}}}
         (folder / "shop.yaml").write_text(json.dumps({"openapi": "3.1.0", "paths": paths}))
-        self.type(init + f"echo 'address: 127.0.0.1{ports[':8811']}' >> bridge.yaml\n")
-        file = folder / "kith.yaml"
-        file.write_text(re.sub(":8811|:9900", lambda found: ports[found[0]], file.read_text()))
-        self.type(start)
+        invitation = re.findall(r"http\S+", self.type(init))[-1]
         browser = Browser(resource.removesuffix("/mcp"))
         self.addCleanup(browser.close)
-        fill_in_forms(browser, browser.open(re.search(r"http\S+", self.type(invite))[0]))
+        fill_in_forms(browser, browser.open(invitation))
 
         token = log_in_agent(browser, resource)
         node = types.SimpleNamespace(address=("localhost", int(ports[":8080"][1:])))
@@ -89,24 +141,20 @@ class QuickStarts(TutorialTest):
         self.assertNotIn("ann~", page.text)
         oidc.submit(browser, page, decision="allow")
         self.assertIn("body_bytes", agent.text("shop_pay", amount=5000))
-        self.assertEqual(self.type("kith validate 2>&1\n"), "configuration is valid")
-        status, well, stop = re.search(r'`(kith status)` says "(.*?)" `(.*?)`', text).groups()
-        self.assertIn(well, self.type(status + "\n"))
-        self.type(stop + "\nwait\n")
-        self.assertEqual(bridge.running(), [])
+        self.finish(text)
+        wait_until(lambda: is_free(8811) and not bridge.running(), 60, "the bridge to end with the node")
 
     def test_the_login(self):
-        ports = {f":{usual}": self.run_.ports.next() for usual in (8080, 8081, 9900)}
+        ports = {f":{usual}": self.run_.ports.next() for usual in (8080, 8081)}
+        self.take_usual_ports()
         places = {usual: f":{port}" for usual, port in ports.items()}
         places["http://127.0.0.1:8000"] = self.make_upstream().url
         text = re.sub("|".join(places), lambda found: places[found[0]], (ROOT / "docs/start/login.md").read_text())
-        init, start, move_in = re.findall(r"```sh\n(.*?)```", text, re.S)
+        init, move_in = re.findall(r"```sh\n(.*?)```", text, re.S)
         status, disable, stop = (command + "\n" for command in re.findall(r"`(kith .*?)`", text))
         account, wiki, _, dashboard = re.findall(r"\| <(.*?)> \|", text)
-        file = self.enter_empty_folder() / "kith.yaml"
+        self.enter_empty_folder()
         values = dict(re.findall(r"(?m)^  (\w+(?: \w+)?)  +(.*)$", self.type(init)))
-        file.write_text(file.read_text().replace(":9900", places[":9900"]))
-        self.type(start)
         balancer.caddy_with(self.run_, ports[":8081"], re.search(r"```text\n(.*?)```", text, re.S)[1])
         browser = Browser(account.rstrip("/")).route(("127.0.0.1", ports[":8081"]), wiki.rstrip("/"))
         self.addCleanup(browser.close)
@@ -131,7 +179,7 @@ class QuickStarts(TutorialTest):
         self.type(disable)
         self.assertEqual(browser.get(values["Userinfo URL"], headers=bearer).json()["error"], "invalid_token")
         self.assertIn(browser.get(wiki + "echo").status, (302, 401, 403))
-        self.type(stop + "wait\n")
+        self.type(stop)
 
 
 def log_in_agent(browser, resource):
@@ -151,11 +199,11 @@ def log_in_agent(browser, resource):
     return oidc.succeeded(browser.request("POST", server["token_endpoint"], grant))["access_token"]
 
 
-def fill_in_forms(browser, page):
-    """Ann types her name and password wherever a page asks for a password. Returns the page after that."""
+def fill_in_forms(browser, page, name="ann"):
+    """Types the name and password wherever a page asks for a password. Returns the page after that."""
     for _ in range(4):
         inputs = re.findall(r'<input[^>]*type="password"[^>]*>', page.text)
         if not inputs:
             break
-        page = browser.submit(page, username="ann", **{re.search(r'name="(\w+)"', one)[1]: PASSWORD for one in inputs})
+        page = browser.submit(page, username=name, **{re.search(r'name="(\w+)"', one)[1]: PASSWORD for one in inputs})
     return page

@@ -73,8 +73,9 @@ class Company(TutorialTest):
                 "http://127.0.0.1:8000": upstream,
             },
         )
-        text = re.sub(r":(808[01]|9900|3000)\b", lambda found: f":{ports[found[1]]}", text)
-        init, start, move_in = re.findall(r"```sh\n(.*?)```", text, re.S)
+        text = re.sub(r":(808[01]|3000)\b", lambda found: f":{ports[found[1]]}", text)
+        init, move_in = re.findall(r"```sh\n(.*?)```", text, re.S)
+        self.take_usual_ports()
         folder = self.enter_empty_folder()
         self.type(f'export KITH_SMTP_PASSWORD="{MAIL_PASSWORD}" SSL_CERT_FILE={smtp.profile["certFile"]}\n')
         subjects = {name: str(uuid.uuid4()) for name in ["bob", "carol", *(f"user{n}" for n in range(37))]}
@@ -83,9 +84,6 @@ class Company(TutorialTest):
         (folder / "totp.yml").write_text(apps("bob"))
 
         values = dict(re.findall(r"(?m)^  (\w+(?: \w+)?)  +(.*)$", self.type(init)))
-        file = folder / "kith.yaml"
-        file.write_text(replaced(file.read_text(), {":9900": f":{ports['9900']}"}))
-        self.type(start)
         self.assertIn("new users 40, authenticator apps 1", self.type(move_in))
         balancer.caddy_with(self.run_, ports["8081"], re.search(r"```text\n(.*?)```", text, re.S)[1])
         self.start_gitea(ports["3000"], values, subjects["bob"])

@@ -293,6 +293,49 @@ class Tools(InFolder):
         self.assertIn("bridge.yaml exists", self.kith("init", *URL, *self.STDIO).stderr)
 
 
+class Models(InFolder):
+    MODELS = ["--models", "anthropic", "--budget", "50"]
+
+    def test_keys_come_from_variables_or_standard_input_and_stay_out_of_the_file(self):
+        more = ["--models", "my-lab=compatible,http://127.0.0.1:9/v1", "--models", "ollama", "--team", "team-*"]
+        self.init(*URL, *self.MODELS, *more, MY_LAB_API_KEY="of the variable")
+        self.assert_all_is_well()
+        self.assertEqual((self.stored("anthropic.api-key"), self.stored("my-lab.api-key")), (SECRET, "of the variable"))
+        self.assertNotIn("of the variable", self.config.read_text())
+        shown = self.shown()
+        self.assertEqual(shown["llm"]["selfService"]["terms"][0]["teams"], ["team-*"])
+        self.assertEqual([app["name"] for app in shown["apps"]], ["kith-cli"])
+        self.init("--force", "--ask", typed="\n".join(["models", URL[1], "", "anthropic", "", "50", *[""] * 7]))
+        self.assertIn("<anthropic.api-key>", self.config.read_text())
+
+    def test_applications_and_tools_go_with_them_behind_each_login(self):
+        oidc = [*URL, "--provider", "oidc", "--issuer", "https://idp.example.test/", "--client-id", "1234"]
+        mail = ["--smtp", "smtp.example.test:465", "--mail-from", "login@example.test"]
+        for login in (URL, [*OWN, *mail], GOOGLE, oidc):
+            with self.subTest(login):
+                self.init("--force", *login, *self.MODELS, *WIKI, *Tools.STDIO)
+                line = '  - { host: ci.other.test, upstream: "http://127.0.0.1:3001", allow: everyone }\n'
+                self.config.write_text(self.config.read_text() + line)
+                self.assert_all_is_well()
+                self.assertEqual(len(self.shown()["apps"]), 5)
+
+    def test_a_mistake_writes_nothing(self):
+        for words, cause in (
+            (self.MODELS[:2], "--budget is missing"),
+            (self.MODELS[2:], "--models is missing"),
+            ([*self.MODELS[:3], "$50"], "US dollars"),
+            ([*self.MODELS, "--models", "anthropic"], "each name once"),
+            ([*self.MODELS, "--models", "openai=sk-" + "a" * 40], "without a key"),
+            ([*self.MODELS, "--models", "openai"], "set OPENAI_API_KEY"),
+            (["--models", "antropic", *self.MODELS[2:]], "providers.antropic"),
+            (["--models", "azure", *self.MODELS[2:]], "base_url"),
+            ([*GOOGLE[2:], *WIKI, "--start", "--invite", "ann"], "keeps itself"),
+        ):
+            done = self.kith("init", *URL, *words, typed=SECRET)
+            self.assertEqual((done.returncode, os.listdir(self.folder)), (2, []), words)
+            self.assertIn(cause, done.stderr)
+
+
 class Company(InFolder):
     def test_forward_auth_and_a_client_need_no_edit(self):
         apps = ["--forward-auth", "wiki.example.test", "--client", "grafana=https://grafana.example.test/back"]

@@ -70,19 +70,19 @@ class Growing(ProcessTest):
         return self.kith(node, "join-token", *address, *words)
 
     def join(self, node, token, *words):
-        done = self.run_kith("join", node, *words, typed=token)
+        done = self.run_kith("join", node, "--no-start", *words, typed=token)
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout
 
     def assert_refused(self, node, token, reason, *words):
-        done = self.run_kith("join", node, *words, typed=token)
+        done = self.run_kith("join", node, "--no-start", *words, typed=token)
         self.assertEqual(done.returncode, 1, done.stdout)
         self.assertIn(reason, done.stderr)
 
     def grow(self):
         """The second node invites the third. Returns the names of all."""
         before = self.file("first").read_text()
-        self.assertIn("kith run -c second/kith.yaml\n", self.join("second", self.token()))
+        self.assertIn("kith start -c second/kith.yaml\n", self.join("second", self.token()))
         self.start("second")
         self.join("third", self.token(node="second"))
         self.start("third")

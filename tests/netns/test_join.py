@@ -30,7 +30,7 @@ class SecondMachine(ProcessTest):
         self.assertEqual(done.returncode, 0, done.stderr)
         self.start("a")
         token = self.kith("a", "join-token", "--address", self.lan.address("a"), "-c", "a/kith.yaml").stdout
-        done = self.kith("b", "join", "b", typed=token)
+        done = self.kith("b", "join", "b", "--no-start", typed=token)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("on this machine too:\n  http://127.0.0.1:8811\nPort 8811 is the stdio bridge's", done.stdout)
         self.assertFalse((self.run_.dir / "b/bridge.yaml").exists())

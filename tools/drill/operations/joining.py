@@ -22,7 +22,7 @@ def join(via: Node, newcomer: Node) -> None:
     """Starts it too. Its files are those that the command has written."""
     token = via.command("join-token", "--address", MEMBERSHIP).stdout
     done = subprocess.run(
-        [newcomer.program, "join", newcomer.folder],
+        [newcomer.program, "join", "--no-start", newcomer.folder],
         input=token,
         capture_output=True,
         text=True,

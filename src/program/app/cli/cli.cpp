@@ -16,6 +16,7 @@
 #include "app/cli/cli_migrate.h"
 #include "app/cli/cli_node.h"
 #include "app/cli/cli_scripts.h"
+#include "app/cli/cli_start.h"
 #include "app/cli/cli_upgrade.h"
 #include "app/cli/current_version.h"
 #include "app/cli/local_config.h"
@@ -181,6 +182,11 @@ class Commands {
   }
 
   int init(const Options& options) { return write_first_config(shell_, options.init); }
+  int start(const Options& options) {
+    const Result<void> done = start_node(shell_, options.source);
+    if (!done) shell_.err << "kith: " << done.error().message() << '\n';
+    return done ? kDone : kFailed;
+  }
   int join(const Options& options) { return join_cluster(shell_, options.join, options.source); }
   int demo(const Options& options) {
     demo::Options chosen = options.demo;
@@ -775,7 +781,8 @@ void declare_first_steps(CLI::App& app, const Declare& command, Options& all, Co
       ->capture_default_str();
   CLI::App* init = command(app, "init", "Write a first configuration and its secrets",
                            [&] { return commands.init(all); });
-  init->add_option("folder", all.init.folder, "Where to write them")->capture_default_str();
+  init->add_option("folder", all.init.folder,
+                   "Where to write them (default: here; with --url, --ask or --start, /etc/kith if it has a node)");
   init->add_option("--nodes", all.init.nodes, "The number of nodes, all on this machine")
       ->check(CLI::Range(1, InitOptions::kMaxNodes));
   init->add_option("--hosts", all.init.hosts, "The names or addresses of several machines, with commas")
@@ -792,6 +799,12 @@ void declare_first_steps(CLI::App& app, const Declare& command, Options& all, Co
         ->multi_option_policy(flag->is_list ? CLI::MultiOptionPolicy::TakeAll : CLI::MultiOptionPolicy::Throw);
   }
   init->add_flag("--force", all.init.force, "Replace existing configurations (secrets are always kept)");
+  CLI::Option* start =
+      init->add_flag("--start", all.init.starts, "Also start the node")->excludes("--nodes", "--hosts");
+  init->add_option("--invite", all.init.first_admin, "Also invite this user as an administrator")->needs(start);
+  command(app, "start", "Start a node and its stdio bridge in the background, and wait until it serves",
+          [&] { return commands.start(all); })
+      ->footer(config_footer());
 }
 
 void declare_growth(CLI::App& app, const Declare& command, Options& all, Commands& commands,
@@ -804,9 +817,10 @@ void declare_growth(CLI::App& app, const Declare& command, Options& all, Command
   token->add_option("--lifetime", all.node.lifetime, "How long the token is valid, at most an hour")
       ->capture_default_str();
   add_node_options(*token, all.node);
-  CLI::App* join = command(app, "join", "Fetch a cluster's configuration and secrets with a join token",
+  CLI::App* join = command(app, "join", "Start a node that joins a cluster with a join token",
                            [&] { return commands.join(all); });
-  join->add_option("folder", all.join.folder, "Where to write them")->capture_default_str();
+  join->add_option("folder", all.join.folder, "Where to write its files (default: /etc/kith if it has a node, or here)");
+  join->add_flag("--no-start", all.join.only_writes, "Only write the files");
   join->add_option("--token-file", all.join.token_file, "A file with the token (default: standard input)");
   join->add_flag("--force", all.join.force, "Stop the single node that is there, and set its files aside");
 }

@@ -14,7 +14,7 @@ struct HelpTopic {
 
 // The commands that no topic has, such as those of modes, come last.
 constexpr HelpTopic kHelpTopics[] = {
-    {"First steps", "demo init run bridge"},
+    {"First steps", "demo init start run bridge"},
     {"Configuration", "validate explain config hook policy keygen hash-password"},
     {"A running node", "status acknowledge health monitor reload restart leave debug"},
     {"The cluster",
@@ -24,14 +24,14 @@ constexpr HelpTopic kHelpTopics[] = {
 
 constexpr const char* kHelpExamples = R"(Examples:
   kith demo                                  Try three nodes on this machine
-  kith init --ask && kith run                Write a first configuration, and run it
+  kith init --ask --start                    Write a first configuration, and run it
   kith explain https://wiki.example.test/    See which rule decides a request
   kith users disable ann                     End a user's access on every node
   kith help users disable                    Show the options of a command)";
 
 // What other programs call our commands.
 constexpr std::pair<std::string_view, std::string_view> kOtherNames[] = {
-    {"start", "run"},      {"serve", "run"},     {"server", "run"},   {"stop", "leave"},
+    {"up", "start"},       {"serve", "run"},     {"server", "run"},   {"stop", "leave"},
     {"check", "validate"}, {"nodes", "members"}, {"logs", "monitor"}, {"ls", "list"},
     {"get", "show"},       {"add", "invite"},    {"create", "invite"}};
 

@@ -4,6 +4,8 @@
 #include <filesystem>
 #include <set>
 
+#include "app/cli/cli_node.h"
+#include "app/cli/cli_start.h"
 #include "app/cli/config_folder.h"
 #include "app/cli/init/company.h"
 #include "app/cli/init/first_config.h"
@@ -73,12 +75,25 @@ Result<Journey> choose_journey(Interview& interview) {
   return chosen;
 }
 
+bool is_init_journey(const InitOptions& options) { return options.asks || !options.values.empty(); }
+
+// Scripts rely on plain `kith init` to write into the current folder.
+InitOptions with_init_folder(InitOptions options, const config::Surroundings& around) {
+  const bool is_for_this_machine =
+      (options.starts || is_init_journey(options)) && options.nodes <= 1 && options.hosts.empty();
+  if (options.folder.empty()) options.folder = is_for_this_machine ? usual_folder(around) : ".";
+  return options;
+}
+
 // An error with the code invalid is one of usage.
 class FirstSetup {
  public:
   FirstSetup(Shell& shell, const InitOptions& options)
-      : shell_(shell), options_(options), secrets_(shell, path_of("secrets.yaml")) {
+      : shell_(shell),
+        options_(with_init_folder(options, shell.around)),
+        secrets_(shell, path_of("secrets.yaml")) {
     is_system_ = is_in_system_folder(path_of("kith.yaml"));
+    plan_.starts = options.starts;
     plan_.is_spread = !options.hosts.empty();
     plan_.local_node_count = plan_.is_spread ? 1 : std::max(options.nodes, 1);
   }
@@ -88,24 +103,39 @@ class FirstSetup {
     const Result<http::Url> own_users = parse_init_origin(options_.own_users);
     if (!options_.own_users.empty() && !own_users)
       return Error(Code::invalid, "--own-users: expected an origin, such as https://login.example.com");
+    KITH_TRY_VOID(check_may_set_up(path_of("kith.yaml")));
     KITH_TRY_VOID(name_files());
 
-    const bool is_journey = options_.asks || !options_.values.empty();
+    const bool is_journey = is_init_journey(options_);
     plan_.is_full = !is_journey || plan_.is_spread || files_.size() > 1;
     if (is_journey) {
       KITH_TRY_VOID(plan_journey());
     } else if (own_users) {
       plan_own_users_alone(*own_users, plan_);
     }
+    if (!options_.first_admin.empty() && !plan_.has_own_users)
+      return Error(Code::invalid, "--invite is for users that Kith keeps itself");
     for (size_t i = 0; i < files_.size(); ++i)
       files_[i].text = first_config(plan_, {.seeds = seeds,
                                             .index = files_.size() > 1 ? static_cast<int>(i) : -1,
                                             .is_system = is_system_,
                                             .replaced = shell_.files.read(files_[i].path).value_or("")});
     if (is_journey) KITH_TRY_VOID(validate(files_.back()));
+    SourceOptions source;
+    source.config = files_.front().path;
+    std::optional<Config> former;
+    if (options_.starts && shell_.files.exists(source.config))
+      former = load_from_sources(source, shell_.around, nullptr).config;
     KITH_TRY_VOID(write());
+    shell_.out << plan_.before_start << '\n';
+    if (former) KITH_TRY_VOID(stop_node(shell_, *former));
+    if (options_.starts) {
+      KITH_TRY_VOID(start_node(shell_, source));
+    } else {
+      print_how_to_start();
+    }
     print_next_steps();
-    return {};
+    return options_.first_admin.empty() ? Result<void>() : invite_first_admin(source);
   }
 
  private:
@@ -115,6 +145,7 @@ class FirstSetup {
 
   Result<void> check_free(const std::string& path) const {
     if (options_.force || !shell_.files.exists(path)) return {};
+    if ((options_.starts || is_init_journey(options_)) && is_unused_package_config(shell_, path)) return {};
     return Error(Code::conflict, path + " exists; --force replaces it and keeps the secrets");
   }
 
@@ -144,9 +175,17 @@ class FirstSetup {
     config::Surroundings around = shell_.around;
     around.env = [](const std::string&) { return std::optional<std::string>(); };
     around.directory = options_.folder;
-    const Loaded loaded = load_config(file.text, file.path, around, &secrets_);
+    std::string text = file.text;
+    for (const auto& [copy, original] : plan_.copied_files)
+      if (const size_t at = text.find(yaml_quoted(copy)); at != std::string::npos)
+        text.replace(at, yaml_quoted(copy).size(), yaml_quoted(original));
+    const Loaded loaded = load_config(text, file.path, around, &secrets_);
     for (const config::Problem& problem : loaded.problems) shell_.err << config::to_line(problem) << '\n';
-    if (loaded.ok()) return {};
+    // A node only warns of a model provider that it has to leave out.
+    const auto is_of_provider = [](const config::Problem& problem) {
+      return problem.path.starts_with("providers.");
+    };
+    if (loaded.ok() && std::ranges::none_of(loaded.problems, is_of_provider)) return {};
     return Error(Code::invalid, "these values give no valid configuration, so nothing was written");
   }
 
@@ -158,33 +197,54 @@ class FirstSetup {
     std::vector<FirstFile> all = files_;
     all.insert(all.end(), plan_.other_files.begin(), plan_.other_files.end());
     for (const FirstFile& file : all) {
+      std::filesystem::create_directories(std::filesystem::path(file.path).parent_path(), failed);
       KITH_TRY_VOID(shell_.files.write(file.path, file.text, 0644));
       shell_.out << "wrote " << file.path << '\n';
     }
     return {};
   }
 
-  void print_next_steps() const {
+  Result<void> invite_first_admin(const SourceOptions& source) {
+    NodeOptions invitation;
+    invitation.user = options_.first_admin;
+    invitation.own_user["groups"] = "admin";
+    shell_.out << '\n' << std::flush;
+    if (NodeCommands(shell_, source, invitation).change_own_user("invite") == kDone) return {};
+    return Error(Code::conflict, "the node runs, but nobody was invited: see `kith users invite`");
+  }
+
+  void print_how_to_start() const {
     std::ostream& out = shell_.out;
-    out << plan_.before_start;
     if (plan_.is_spread) {
-      out << "\nCopy both files to /etc/kith on each host, with secrets.yaml as root:kith and mode 0640, and "
+      out << "Copy both files to /etc/kith on each host, with secrets.yaml as root:kith and mode 0640, and "
              "start Kith there. The nodes serve once all of them have met.\n";
+    } else if (is_run_by_systemd(shell_, files_.front().path)) {
+      out << "To start:\n  sudo systemctl enable kith && sudo systemctl restart kith\n";
     } else {
-      out << "\nTo start:\n";
+      if (!is_system_ && usual_folder(shell_.around) != ".")
+        out << "Commands without -c address the node of /etc/kith, which may also hold these ports.\n";
+      out << "To start:\n";
       for (const FirstFile& file : files_)
         out << "  kith run" << config_option(file.path, shell_.around) << (files_.size() > 1 ? " &\n" : "\n");
     }
+  }
+
+  void print_next_steps() const {
+    std::ostream& out = shell_.out;
     if (plan_.is_full || plan_.has_database)
-      out << "The dashboard is then at http://127.0.0.1:9900/admin/dashboard; sign in with "
+      out << "The dashboard is " << (options_.starts ? "" : "then ")
+          << "at http://127.0.0.1:9900/admin/dashboard; sign in with "
              "kith.master-key.\n";
-    for (const InitPlan::Step& step : plan_.after_start)
-      out << step.sentence << "\n  " << step.command << config_option(files_.front().path, shell_.around)
-          << '\n';
+    std::vector<InitPlan::Step> steps = plan_.after_start;
+    if (plan_.has_own_users && options_.first_admin.empty())
+      steps.insert(steps.begin(), {"To add the first user:", "kith users invite NAME --groups admin"});
+    for (const InitPlan::Step& step : steps)
+      out << step.sentence << (is_system_ ? "\n  sudo " : "\n  ") << step.command
+          << config_option(files_.front().path, shell_.around) << '\n';
   }
 
   Shell& shell_;
-  const InitOptions& options_;
+  const InitOptions options_;
   FirstSecrets secrets_;
   bool is_system_ = false;
   InitPlan plan_;

@@ -13,11 +13,13 @@ namespace kith::app {
 struct InitOptions {
   static constexpr int kMaxNodes = 64;
 
-  std::string folder = ".";
+  std::string folder;              // "": not given
   int nodes = 0;                   // 0: not given, so one node or as many as there are hosts
   std::vector<std::string> hosts;  // empty: all nodes are on this machine
   std::string own_users;           // the origin at which invited users log in; "": there are none
   InitValues values;               // of journey_flags()
+  std::string first_admin;         // who is invited after the start; "": nobody
+  bool starts = false;
   bool asks = false;
   bool force = false;
 };

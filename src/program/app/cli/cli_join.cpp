@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <filesystem>
 #include <set>
-#include <thread>
 
+#include "app/cli/cli_start.h"
 #include "app/cli/config_folder.h"
 #include "app/cli/local_config.h"
 #include "app/configuration/cluster_file.h"
@@ -15,31 +15,22 @@
 #include "app/node/node.h"
 #include "base/folder.h"
 #include "base/text.h"
+#include "base/utf8.h"
 #include "config/tree_edit.h"
 #include "gateway/client_address.h"
 #include "gateway/stdio_bridge.h"
 #include "http/message.h"
 #include "platform/system.h"
-#include "platform/system_disk.h"
 #include "platform/wall_clock.h"
 
 namespace kith::app {
 namespace {
-
-constexpr Duration kFormerNodeTimeout = 60s, kFormerNodePoll = 50ms;
 
 // The name of the folders for what is set aside, such as before-join-2027-01-03T100000Z.
 std::string name_for_former_files() {
   std::string time = format_rfc3339(platform::system_time());
   std::erase(time, ':');
   return "before-join-" + time;
-}
-
-bool is_state_in_use(const std::string& state_path) {
-  std::error_code failed;
-  if (!std::filesystem::exists(state_path + ".state/lock", failed)) return false;
-  const Result<platform::Fd> lock = platform::lock_folder(state_path + ".state");
-  return !lock && lock.error().code() == Code::conflict;
 }
 
 // Each token has a number of its own, so newcomers that have not started yet get different names too.
@@ -70,8 +61,9 @@ std::set<std::string> loopback_upstreams(const Config& config) {
 
 class Joining {
  public:
-  Joining(Shell& shell, const JoinOptions& options, SourceOptions source)
-      : shell_(shell), options_(options), source_(std::move(source)) {
+  Joining(Shell& shell, JoinOptions options, SourceOptions source)
+      : shell_(shell), options_(std::move(options)), source_(std::move(source)) {
+    if (options_.folder.empty()) options_.folder = usual_folder(shell.around);
     source_.config = path_of(Welcome::kConfigName);
   }
 
@@ -81,14 +73,21 @@ class Joining {
     KITH_TRY(const JoinToken token, read_token());
     KITH_TRY_VOID(make_folder(options_.folder));
     KITH_TRY(const Redeemed redeemed, redeem_join_token(token));
-    KITH_TRY_VOID(stop_former_node());
+    if (former_) KITH_TRY_VOID(stop_node(shell_, *former_));
     KITH_TRY_VOID(write_files(redeemed));
     KITH_TRY_VOID(choose_free_name(redeemed.welcome.member_names, redeemed.welcome.earlier_nodes + 1));
     const Loaded loaded = load();
     KITH_TRY_VOID(set_state_aside(loaded.config));
     for (const config::Problem& problem : loaded.problems) shell_.err << config::to_line(problem) << '\n';
     if (!redeemed.is_same_machine) print_local_servers(loaded.config);
-    print_next_steps(loaded.config, redeemed);
+    shell_.out << '\n';
+    if (loaded.ok() && !options_.only_writes) {
+      KITH_TRY_VOID(start_node(shell_, source_));
+    } else {
+      shell_.out << "To start the node, which then catches up with the cluster:\n  kith start"
+                 << config_option(source_.config, shell_.around) << '\n';
+    }
+    print_address(loaded.config, redeemed);
     if (loaded.ok()) return {};
     return Error(Code::not_found,
                  "before the start, give this machine the files, variables or secrets that are named above. "
@@ -110,8 +109,10 @@ class Joining {
         options_.token_file.starts_with(JoinToken::kPrefix))
       return Error(Code::invalid,
                    "other users can see arguments: give the token on standard input or in a file");
+    KITH_TRY_VOID(check_may_set_up(source_.config));
+    const bool may_replace = options_.force || is_unused_package_config(shell_, source_.config);
     for (const std::string& path : {source_.config, path_of("secrets.yaml")})
-      if (!options_.force && shell_.files.exists(path))
+      if (!may_replace && shell_.files.exists(path))
         return Error(Code::conflict,
                      path + " exists; --force stops its node, and sets its files and data aside");
     if (!shell_.files.exists(source_.config)) return {};
@@ -146,21 +147,6 @@ class Joining {
     ::umask(mask);
     if (failed) return Error(Code::io, "making " + folder + ": " + failed.message());
     if (::access(folder.c_str(), W_OK) != 0) return platform::system_error(errno, "writing in " + folder);
-    return {};
-  }
-
-  Result<void> stop_former_node() {
-    if (!former_) return {};
-    const std::string& socket = former_->control.socket;
-    (void)shell_.ask_node(socket, "POST", "/v1/leave", 5s);
-    const auto until = std::chrono::steady_clock::now() + kFormerNodeTimeout;
-    while (is_state_in_use(former_->state_path) || shell_.ask_node(socket, "GET", "/v1/health", 1s)) {
-      if (std::chrono::steady_clock::now() > until)
-        return Error(Code::timeout,
-                     "the node of " + source_.config + " does not stop: stop it, and get a new token");
-      std::this_thread::sleep_for(kFormerNodePoll);
-    }
-    shell_.out << "stopped the node that ran here\n";
     return {};
   }
 
@@ -255,18 +241,14 @@ class Joining {
                   "FILE`.\n";
   }
 
-  void print_next_steps(const Config& config, const Redeemed& redeemed) const {
-    const bool is_service = is_in_system_folder(source_.config) && shell_.files.exists("/run/systemd/system");
-    shell_.out << "\nTo start the node, which then catches up with the cluster:\n  "
-               << (is_service ? "systemctl start kith"
-                              : "kith run" + config_option(source_.config, shell_.around))
-               << "\nIt serves at " << host_port_text({config.gateway.http.host, config.gateway.http.port})
+  void print_address(const Config& config, const Redeemed& redeemed) const {
+    shell_.out << "It serves at " << host_port_text({config.gateway.http.host, config.gateway.http.port})
                << (redeemed.is_same_machine ? "." : " on this machine.")
                << " Add it to your load balancer or to DNS.\n";
   }
 
   Shell& shell_;
-  const JoinOptions& options_;
+  JoinOptions options_;
   SourceOptions source_;
   const std::string aside_ = name_for_former_files();
   std::optional<Config> former_;  // of the single node that runs from the folder

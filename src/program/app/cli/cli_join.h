@@ -1,4 +1,4 @@
-// `kith join`: redeems a join token, and writes the files with which this machine's node joins the cluster.
+// `kith join`: redeems a join token, writes the cluster's files, and starts this machine's node.
 #pragma once
 
 #include <string>
@@ -8,9 +8,10 @@
 namespace kith::app {
 
 struct JoinOptions {
-  std::string folder = ".";
+  std::string folder;      // "": usual_folder()
   std::string token_file;  // "" or "-": standard input
   bool force = false;
+  bool only_writes = false;
 };
 
 // Deletes nothing: what is in the way is moved into a folder beside it. Returns the exit status.

@@ -117,7 +117,7 @@ void explain_join_token(std::ostream& err, const JoinToken& token, Duration life
   }
   err << "Open the TCP ports " << token.addresses.front().port
       << " and the next between the machines. Then run `kith join` on the new one, and paste the token.\n"
-         "With the Debian package, that is `sudo kith join /etc/kith --force`.\n";
+         "With the Debian package, that is `sudo kith join`.\n";
 }
 
 }  // namespace

@@ -149,6 +149,8 @@ void NodeCommands::complain(const Error& error, const std::string& socket) {
     shell_.err << "no node is running there: nobody serves " << socket << '\n';
   } else {
     shell_.err << "cannot ask the node: " << error.message() << '\n';
+    if (error.code() == Code::io && socket == default_socket(kDefaultConfig))
+      shell_.err << "Commands for this machine's service need sudo.\n";
   }
 }
 

@@ -4,12 +4,17 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <filesystem>
 
+#include "app/cli/init/first_config.h"
 #include "app/cli/local_config.h"
+#include "app/configuration/cluster_file.h"
 
 namespace kith::app {
 namespace {
+
+constexpr const char* kSystemFolder = "/etc/kith";
 
 std::string shell_word(const std::string& word) {
   if (word.find_first_of(" \t\n'\"\\$`&|;<>()*?[]{}#~!") == std::string::npos) return word;
@@ -22,8 +27,32 @@ std::string shell_word(const std::string& word) {
 
 bool is_in_system_folder(const std::string& file) {
   std::error_code failed;
-  return std::filesystem::weakly_canonical(file, failed).parent_path() ==
-         std::filesystem::path(kDefaultConfig).parent_path();
+  return std::filesystem::weakly_canonical(std::filesystem::absolute(file, failed), failed).parent_path() ==
+         kSystemFolder;
+}
+
+std::string usual_folder(const config::Surroundings& around) {
+  return choose_config({}, around).value_or("") == kDefaultConfig ? kSystemFolder : ".";
+}
+
+Result<void> check_may_set_up(const std::string& file) {
+  if (!is_in_system_folder(file) || ::access(kSystemFolder, W_OK) == 0 || errno != EACCES) return {};
+  return Error(Code::denied, "this machine's node is in /etc/kith, so run the command with sudo");
+}
+
+bool is_unused_package_config(Shell& shell, const std::string& file) {
+  if (!is_in_system_folder(file) || shell.files.read(file).value_or("") != packaged_config() ||
+      shell.files.exists(cluster_file_of(file)))
+    return false;
+  // That file is enough for a model gateway whose providers and keys are in the database.
+  std::string list;
+  const auto take = [&list](std::string_view bytes) {
+    list += bytes;
+    return Result<void>();
+  };
+  const Result<ControlAnswer> keys = download_from_node(default_socket(file), "/v1/auth-keys", take, 5s);
+  if (!keys) return keys.error().code() == Code::not_found || keys.error().code() == Code::refused;
+  return keys->status == 200 && list.starts_with("[]");
 }
 
 Result<void> let_service_read(const std::string& file) {
@@ -36,8 +65,9 @@ Result<void> let_service_read(const std::string& file) {
 
 std::string config_option(const std::string& file, const config::Surroundings& around) {
   std::error_code failed;
-  const bool is_found =
-      uses_local_config({}, around) && std::filesystem::equivalent(file, kLocalConfig, failed);
+  const std::string chosen =
+      uses_local_config({}, around) ? kLocalConfig : choose_config({}, around).value_or("");
+  const bool is_found = std::filesystem::equivalent(file, chosen, failed);
   return is_found ? "" : " -c " + shell_word(file);
 }
 

@@ -4,12 +4,22 @@
 
 #include <string>
 
-#include "config/secrets.h"
+#include "app/cli/cli.h"
 
 namespace kith::app {
 
 // Whether the file is in /etc/kith, where the packages' service finds it.
 bool is_in_system_folder(const std::string& file);
+
+// Where a node is set up if no folder is named: /etc/kith if commands address its node, and else the current
+// one.
+std::string usual_folder(const config::Surroundings& around);
+
+// Fails for a file in /etc/kith if this user may not write there.
+Result<void> check_may_set_up(const std::string& file);
+
+// Whether the file is the one that the Debian package has installed, and its node serves nobody yet.
+bool is_unused_package_config(Shell& shell, const std::string& file);
 
 // Gives a file with secrets to the group kith, which the service runs in, if there is such a group.
 Result<void> let_service_read(const std::string& file);

@@ -10,8 +10,10 @@ namespace kith::app {
 
 inline constexpr const char* kLocalConfig = "kith.yaml";
 
-// True when choose_config() finds nothing, and the file is of this user, of root, or of the user who ran
-// sudo.
+// Whether the file is of this user, of root, or of the user who ran sudo, and not everybody may write it.
+bool is_trusted_file(const std::string& path, const config::Surroundings& around);
+
+// True when choose_config() finds nothing, and the file is trusted.
 bool uses_local_config(const SourceOptions& options, const config::Surroundings& around);
 
 }  // namespace kith::app

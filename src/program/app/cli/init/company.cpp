@@ -18,6 +18,28 @@ constexpr InitFlag kSmtpPasswordFlag{
     "A file with that account's password (default: KITH_SMTP_PASSWORD, or else standard input)",
     "Password at the mail server", false, true};
 
+std::string commented_short_app(const http::Url& url) {
+  return std::string(
+             "# To put an application behind the login, remove the comment signs below and fill in your "
+             "values.\n"
+             "#\n# apps:\n#   - { host: ") +
+         (url.host == "localhost" ? "intranet.localhost" : "intranet.example.com") +
+         ", upstream: \"http://127.0.0.1:8000\", allow: everyone }\n";
+}
+
+Result<void> plan_company(Interview& interview, FirstSecrets& secrets, InitPlan& plan) {
+  KITH_TRY(const http::Url url, plan_url(interview, plan));
+  if (!interview.given(kProviderFlag).empty())
+    KITH_TRY_VOID(interview.require(kProviderFlag, [](const std::string&) { return Result<void>(); }));
+  plan_own_users(url, plan);
+  KITH_TRY(const size_t app_count, plan_site(interview, secrets, plan, url, "staff"));
+  KITH_TRY_VOID(plan_mail(interview, secrets, plan));
+  if (app_count == 0) plan.blocks += commented_short_app(url);
+  return {};
+}
+
+}  // namespace
+
 Result<void> plan_mail(Interview& interview, FirstSecrets& secrets, InitPlan& plan) {
   const auto check_server = [](const std::string& value) -> Result<void> {
     if (gateway::parse_smtp_server(value)) return {};
@@ -67,30 +89,8 @@ account:                           # the users' own page, at the host of `url`
   authentication: { idps: [staff] }
 
 )yaml";
-  plan.after_start.push_back({"To add the first user:", "kith users invite NAME --groups admin"});
+  plan.has_own_users = true;
 }
-
-std::string commented_short_app(const http::Url& url) {
-  return std::string(
-             "# To put an application behind the login, remove the comment signs below and fill in your "
-             "values.\n"
-             "#\n# apps:\n#   - { host: ") +
-         (url.host == "localhost" ? "intranet.localhost" : "intranet.example.com") +
-         ", upstream: \"http://127.0.0.1:8000\", allow: everyone }\n";
-}
-
-Result<void> plan_company(Interview& interview, FirstSecrets& secrets, InitPlan& plan) {
-  KITH_TRY(const http::Url url, plan_url(interview, plan));
-  if (!interview.given(kProviderFlag).empty())
-    KITH_TRY_VOID(interview.require(kProviderFlag, [](const std::string&) { return Result<void>(); }));
-  plan_own_users(url, plan);
-  KITH_TRY(const size_t app_count, plan_site(interview, secrets, plan, url, "staff"));
-  KITH_TRY_VOID(plan_mail(interview, secrets, plan));
-  if (app_count == 0) plan.blocks += commented_short_app(url);
-  return {};
-}
-
-}  // namespace
 
 void plan_own_users_alone(const http::Url& url, InitPlan& plan) {
   plan.url = url.origin();

@@ -6,6 +6,11 @@
 
 namespace kith::app {
 
+// Takes --smtp and its companions, and appends `mail` to the plan's blocks.
+Result<void> plan_mail(Interview& interview, FirstSecrets& secrets, InitPlan& plan);
+// Begins the blocks with the connector staff and the account page.
+void plan_own_users(const http::Url& url, InitPlan& plan);
+
 // For --own-users without a flag of the journeys: the listener is that of plain `kith init`.
 void plan_own_users_alone(const http::Url& url, InitPlan& plan);
 

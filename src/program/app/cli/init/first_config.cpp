@@ -144,7 +144,9 @@ std::string full_first_config(const InitPlan& plan, const FirstNode& node) {
   if (plan.has_insecure_cookie)
     text.append(is_cluster ? "" : "\nsession:\n") +=
         "  cookie: { disableSecure: true }  # only while there is no TLS\n";
-  for (const gateway::ModeType& mode : mode_types()) text += mode.first_config;
+  for (const gateway::ModeType& mode : mode_types())
+    if (!plan.has_models || mode.first_config.find("\nllm:") == std::string_view::npos)
+      text += mode.first_config;
 
   std::string seed_lines;
   bool has_ipv6 = false;
@@ -183,6 +185,18 @@ std::string yaml_quoted(std::string_view text) { return json::serialize(json::va
 
 std::string first_config(const InitPlan& plan, const FirstNode& node) {
   return plan.is_full ? full_first_config(plan, node) : short_first_config(plan, node);
+}
+
+std::string packaged_config() {
+  InitPlan plan;
+  FirstNode node;
+  node.is_system = true;
+  std::string text = full_first_config(plan, node);
+  for (const char* key : {"\ncompatibility:", "\n  keys:", "\n  backups:"}) {
+    const size_t at = text.find(key);
+    text.erase(at, text.find('\n', at + 1) - at);
+  }
+  return text;
 }
 
 }  // namespace kith::app

@@ -114,6 +114,15 @@ Result<std::string> Interview::secret(const InitFlag& file_flag, const char* var
   return text;
 }
 
+Result<std::string> Interview::api_key(const std::string& question, const std::string& variable,
+                                       bool may_lack) {
+  std::string text = shell_.around.env(variable).value_or("");
+  if (text.empty() && !may_lack) text = shell_.read_line(question + ": ", true).value_or("");
+  text = without_margins(text);
+  if (!text.empty()) KITH_TRY_VOID(check_init_secret(text));
+  return text;
+}
+
 Result<void> Interview::finish() const {
   for (const auto& [name, values] : given_)
     if (!used_.contains(name)) return Error(Code::invalid, name + " has no use with the other values");

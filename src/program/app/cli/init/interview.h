@@ -42,6 +42,9 @@ class Interview {
   // From the file that the flag names, from the variable, or else from a hidden line of standard input.
   // may_lack: standard input is not read unasked, and the result is "" then.
   Result<std::string> secret(const InitFlag& file_flag, const char* variable, bool may_lack);
+  // From the variable, or else from a hidden line of standard input; "" if neither has one.
+  // may_lack: standard input is not read.
+  Result<std::string> api_key(const std::string& question, const std::string& variable, bool may_lack);
   // Refuses a flag that the journey has not used.
   Result<void> finish() const;
 

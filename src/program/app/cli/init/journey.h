@@ -2,6 +2,7 @@
 // user does next. It writes nothing. A new journey is one file here and an entry in journeys().
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -14,11 +15,14 @@ struct InitPlan {
   // What the journey is told.
   int local_node_count = 1;  // on this machine; node N listens at port + N - 1
   bool is_spread = false;    // --hosts
+  bool starts = false;       // --start
 
   // Whether the file has the comments, the dashboard and the database of plain `kith init`. A cluster has.
   bool is_full = false;
   bool has_database = false;  // a short file gets the dashboard and the database too
-  std::string url;            // "": the key is left out
+  bool has_own_users = false;
+  bool has_models = false;  // the blocks have `llm`
+  std::string url;          // "": the key is left out
   std::string listen_host = "127.0.0.1";
   int listen_port = 8080;
   std::vector<std::string> http_keys;   // further entries of `http`, such as "tls: public"
@@ -29,6 +33,8 @@ struct InitPlan {
     std::string path, text;
   };
   std::vector<File> other_files;  // beside the configuration
+  // Those of them that are copies: the name in the blocks, and the path of the original.
+  std::map<std::string, std::string> copied_files;
 
   std::string before_start;  // paragraphs that are printed, each after an empty line
   // Commands that are printed with the -c that they need, each under its sentence.
@@ -39,19 +45,22 @@ struct InitPlan {
 };
 
 struct Journey {
-  const char* name;     // the answer to the first question
-  const char* summary;  // beside it
-  std::vector<const InitFlag*> flags;
+  const char* name;                               // the answer to the first question
+  const char* summary;                            // beside it
+  std::vector<const InitFlag*> flags;             // at least those that no earlier journey has
   bool (*is_chosen)(const Interview& interview);  // by the flags alone
   Result<void> (*plan)(Interview& interview, FirstSecrets& secrets, InitPlan& plan);
 };
 
 Journey protect_journey();
 Journey company_journey();
+Journey models_journey();
 Journey tools_journey();
 
 // The last one that says so is chosen.
-inline std::vector<Journey> journeys() { return {protect_journey(), company_journey(), tools_journey()}; }
+inline std::vector<Journey> journeys() {
+  return {protect_journey(), company_journey(), models_journey(), tools_journey()};
+}
 
 // As a YAML text that no character can end.
 std::string yaml_quoted(std::string_view text);

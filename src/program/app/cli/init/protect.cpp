@@ -115,10 +115,6 @@ Result<void> plan_protect(Interview& interview, FirstSecrets& secrets, InitPlan&
 
 }  // namespace
 
-std::vector<const InitFlag*> provider_flags() {
-  return {&kTenantFlag, &kDomainFlag, &kIssuerFlag, &kClientIdFlag, &kClientSecretFlag};
-}
-
 Result<void> check_provider_type(const std::string& type) {
   if (std::ranges::count(kInitProviders, type, &InitProvider::type) > 0) return {};
   return unexpected_value(type, "google, entra, okta or oidc");
@@ -138,8 +134,10 @@ Result<void> plan_provider(Interview& interview, InitPlan& plan, const std::stri
   KITH_TRY(const std::string id,
            interview.require(kClientIdFlag, [](const std::string&) { return Result<void>(); }));
   const std::string secret_name = type + ".secret";
+  // Personal keys outlast a session, so Kith has to notice a leaver. The other types do that by default.
+  const char* refresh = plan.has_models && type == "oidc" ? ",\n      offlineAccess: { enabled: true }" : "";
   plan.blocks = "connectors:\n  - { type: " + type + ", " + keys + ", oauthClientID: " + yaml_quoted(id) +
-                ", oauthClientSecret: <" + secret_name + "> }\n";
+                ", oauthClientSecret: <" + secret_name + ">" + refresh + " }\n";
   return {};
 }
 

@@ -5,8 +5,6 @@
 
 namespace kith::app {
 
-// Those of an outside provider, beside --provider.
-std::vector<const InitFlag*> provider_flags();
 Result<void> check_provider_type(const std::string& type);
 // Begins the plan's blocks with the connector, whose name is its type. The type has passed the check.
 Result<void> plan_provider(Interview& interview, InitPlan& plan, const std::string& type);

@@ -1,14 +1,13 @@
 // The journey Tools: agents reach servers and REST APIs through the MCP gateway (docs/start/tools.md).
 #include <algorithm>
-#include <array>
 #include <filesystem>
 
 #include "app/cli/config_folder.h"
-#include "app/cli/init/protect.h"
-#include "app/cli/init/site.h"
+#include "app/cli/init/gateways.h"
 #include "base/text.h"
 #include "crypto/hash.h"
 #include "gateway/stdio_bridge.h"
+#include "http/message.h"
 
 namespace kith::app {
 namespace {
@@ -29,6 +28,9 @@ constexpr const char* kAllowOtherTools = R"({ tools: ["*"], allowAll: true })";
 
 class ToolsPlanner {
  public:
+  ToolsPlanner(Shell& shell, InitPlan& plan, std::string secrets_path)
+      : shell_(shell), plan_(plan), secrets_path_(std::move(secrets_path)) {}
+
   bool is_empty() const { return servers_.empty(); }
   bool needs_bridge() const { return !commands_.empty(); }
 
@@ -62,8 +64,9 @@ class ToolsPlanner {
     const std::string base = comma == std::string::npos ? "" : rest.substr(comma + 1);
     if (document.empty() || (!base.empty() && !http::parse_url(base)))
       return unexpected_value(value, "NAME=OPENAPI_DOCUMENT[,BASE_URL], such as shop=openapi.yaml");
+    KITH_TRY(const std::string uri, bring_document(name, document));
     return add_server(name, "mcpBridge",
-                      "openapi: { spec: { uri: " + yaml_quoted(document) + " }" +
+                      "openapi: { spec: { uri: " + yaml_quoted(uri) + " }" +
                           (base.empty() ? "" : ", baseURL: " + yaml_quoted(base)) + " }");
   }
 
@@ -128,6 +131,22 @@ class ToolsPlanner {
     return "upstream: { stream: { url: " + yaml_quoted(url) + " } }";
   }
 
+  // The service cannot read a home folder, so it gets a copy. Returns what the configuration calls the
+  // document.
+  Result<std::string> bring_document(const std::string& name, const std::string& document) {
+    constexpr size_t kMaxCopiedBytes = size_t{64} << 20;
+    if (!is_in_system_folder(secrets_path_) || is_in_system_folder(document) ||
+        !shell_.files.exists(document) || !is_word_with(name, "_-"))
+      return document;
+    KITH_TRY(std::string text, shell_.files.read(document, kMaxCopiedBytes));
+    std::string copy = name + ".openapi" + std::filesystem::path(document).extension().string();
+    plan_.other_files.push_back(
+        {std::filesystem::path(secrets_path_).replace_filename(copy).string(), std::move(text)});
+    std::error_code ignored;
+    plan_.copied_files[copy] = std::filesystem::absolute(document, ignored).string();
+    return copy;
+  }
+
   // The name begins those of its tools, and is a path at the bridge.
   Result<void> add_server(const std::string& name, const std::string& type, const std::string& line) {
     constexpr size_t kMaxNameBytes = 32;
@@ -141,6 +160,9 @@ class ToolsPlanner {
     return {};
   }
 
+  Shell& shell_;
+  InitPlan& plan_;
+  std::string secrets_path_;
   std::vector<Server> servers_;
   std::vector<std::string> commands_;  // entries of the bridge's `servers`
 };
@@ -151,16 +173,19 @@ Result<void> plan_bridge(const ToolsPlanner& tools, FirstSecrets& secrets, InitP
   // The bridge's user cannot see /etc/kith, so the package has /etc/kith-bridge beside it.
   const std::filesystem::path beside_secrets =
       std::filesystem::path(secrets.path()).replace_filename("bridge.yaml");
-  const std::string own_folder = beside_secrets.parent_path().string() + "-bridge";
+  const bool is_system = is_in_system_folder(secrets.path());
+  const std::string own_folder =
+      is_system ? "/etc/kith-bridge" : beside_secrets.parent_path().string() + "-bridge";
   std::error_code failed;
   const bool has_own_folder =
-      beside_secrets.has_parent_path() && std::filesystem::is_directory(own_folder, failed);
+      is_system || (beside_secrets.has_parent_path() && std::filesystem::is_directory(own_folder, failed));
   const std::string path = has_own_folder ? own_folder + "/bridge.yaml" : beside_secrets.string();
   plan.other_files.push_back({path, tools.bridge_file(token)});
-  const std::string unit = "  systemctl enable --now kith-bridge\n";
+  if (plan.starts && (is_system || !has_own_folder)) return {};
+  const std::string unit = "  sudo systemctl enable --now kith-bridge\n";
   if (plan.is_spread) {
     plan.before_start += "\nCopy " + path + " to /etc/kith-bridge on each host, and run there:\n" + unit;
-  } else if (has_own_folder && is_in_system_folder(secrets.path())) {
+  } else if (is_system) {
     plan.before_start += "\nTo run the stdio servers:\n" + unit;
   } else {
     plan.before_start +=
@@ -170,52 +195,22 @@ Result<void> plan_bridge(const ToolsPlanner& tools, FirstSecrets& secrets, InitP
   return {};
 }
 
-Result<void> plan_tools(Interview& interview, FirstSecrets& secrets, InitPlan& plan) {
-  KITH_TRY(const http::Url url, plan_url(interview, plan));
-  KITH_TRY(const std::string provider, interview.offer(kProviderFlag, [](const std::string& value) {
-    return value == "own" ? Result<void>() : check_provider_type(value);
-  }));
-  const bool has_own_users = provider.empty() || provider == "own";
-  plan.has_database = true;
-  if (has_own_users) {
-    plan.admin_keys = {"connector: staff", "roleClaim: groups"};
-    plan.blocks = "connectors:\n  - { name: staff, type: local, enabled: true, ownUsers: {} }\n";
-    plan.after_start.push_back({"To add the first user:", "kith users invite NAME --groups admin"});
-  } else {
-    KITH_TRY_VOID(plan_provider(interview, plan, provider));
-  }
-  ToolsPlanner tools;
+}  // namespace
+
+std::vector<const InitFlag*> tool_flags() { return {&kStdioFlag, &kMcpFlag, &kApiFlag, &kApproveFlag}; }
+
+Result<std::string> plan_tools(Interview& interview, FirstSecrets& secrets, InitPlan& plan) {
+  ToolsPlanner tools(interview.shell(), plan, secrets.path());
   KITH_TRY_VOID(interview.collect(kStdioFlag, 0, std::bind_front(&ToolsPlanner::add_stdio, &tools)));
   KITH_TRY_VOID(interview.collect(kMcpFlag, 0, std::bind_front(&ToolsPlanner::add_remote, &tools)));
   KITH_TRY_VOID(interview.collect(kApiFlag, 0, std::bind_front(&ToolsPlanner::add_api, &tools)));
   if (tools.is_empty()) return Error(Code::invalid, "there are no tools: give --stdio, --mcp or --api");
   KITH_TRY_VOID(interview.collect(kApproveFlag, 0, std::bind_front(&ToolsPlanner::add_approval, &tools)));
-  KITH_TRY(const size_t app_count,
-           plan_site(interview, secrets, plan, url, has_own_users ? "staff" : provider));
-  plan.blocks += (app_count == 0 ? "apps:\n" : "") + tools.apps();
   plan.before_start += "\nAgents connect to " + plan.url +
                        "/mcp. Everybody who can sign in may call every tool.\n"
                        "To allow less, change `allow` and the policies in the file.\n";
   if (tools.needs_bridge()) KITH_TRY_VOID(plan_bridge(tools, secrets, plan));
-  return has_own_users ? Result<void>() : plan_client_secret(interview, secrets, plan, provider);
-}
-
-bool names_tools(const Interview& interview) {
-  return std::ranges::any_of(std::array{&kStdioFlag, &kMcpFlag, &kApiFlag, &kApproveFlag},
-                             [&interview](const InitFlag* flag) { return !interview.given(*flag).empty(); });
-}
-
-}  // namespace
-
-Journey tools_journey() {
-  std::vector<const InitFlag*> flags = provider_flags();
-  flags.insert(flags.end(), {&kUrlFlag, &kProviderFlag, &kStdioFlag, &kMcpFlag, &kApiFlag, &kApproveFlag,
-                             &kAppFlag, &kForwardAuthFlag, &kClientFlag, &kAcmeFlag});
-  return {.name = "tools",
-          .summary = "give agents MCP servers and REST APIs, with a login and approvals",
-          .flags = std::move(flags),
-          .is_chosen = names_tools,
-          .plan = plan_tools};
+  return tools.apps();
 }
 
 }  // namespace kith::app

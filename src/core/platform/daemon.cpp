@@ -1,0 +1,95 @@
+#include "platform/daemon.h"
+
+#include <fcntl.h>
+#include <grp.h>
+#include <poll.h>
+#include <pwd.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+
+#include "platform/fd.h"
+#include "platform/system.h"
+
+namespace kith::platform {
+namespace {
+
+constexpr off_t kShownDaemonBytes = 4096;
+
+// It keeps no other descriptor, since a script waits until the command's pipes have closed.
+bool detach_with(int input, int output) {
+  const bool is_detached = ::setsid() >= 0 && ::dup2(input, STDIN_FILENO) >= 0 &&
+                           ::dup2(output, STDOUT_FILENO) >= 0 && ::dup2(output, STDERR_FILENO) >= 0;
+  ::closefrom(STDERR_FILENO + 1);
+  return is_detached;
+}
+
+bool become_daemon_user(const Daemon::Options& options) {
+  const passwd* user = ::geteuid() == 0 && !options.user.empty() ? ::getpwnam(options.user.c_str()) : nullptr;
+  if (user == nullptr) return true;
+  for (const std::string& folder : {std::string(user->pw_dir), options.runtime_folder})
+    if (::mkdir(folder.c_str(), 0750) == 0 && ::lchown(folder.c_str(), user->pw_uid, user->pw_gid) != 0)
+      return false;
+  return ::initgroups(user->pw_name, user->pw_gid) == 0 && ::setgid(user->pw_gid) == 0 &&
+         ::setuid(user->pw_uid) == 0 && ::chdir(user->pw_dir) == 0 && ::setenv("HOME", user->pw_dir, 1) == 0;
+}
+
+}  // namespace
+
+Result<Daemon> Daemon::start(Options options) {
+  const Fd log(::open(options.log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_CLOEXEC, 0600));
+  if (log.get() < 0) return system_error(errno, "opening " + options.log);
+  const off_t log_start = ::lseek(log.get(), 0, SEEK_END);
+  const pid_t pid = ::fork();
+  if (pid < 0) return system_error(errno, "starting " + options.command.front());
+  if (pid > 0) return Daemon(pid, std::move(options.log), log_start);
+
+  std::vector<char*> arguments(options.command.size() + 1);
+  std::ranges::transform(options.command, arguments.begin(), [](std::string& word) { return word.data(); });
+  if (detach_with(::open("/dev/null", O_RDONLY), log.get()) && become_daemon_user(options))
+    ::execv(arguments.front(), arguments.data());
+  std::perror(arguments.front());
+  ::_exit(127);
+}
+
+bool Daemon::is_running() {
+  reaped_ = reaped_ || ::waitpid(pid_, nullptr, WNOHANG) != 0;
+  return !reaped_;
+}
+
+std::string Daemon::output() const {
+  const Fd log(::open(log_.c_str(), O_RDONLY | O_CLOEXEC));
+  const off_t from = std::max(log_start_, ::lseek(log.get(), 0, SEEK_END) - kShownDaemonBytes);
+  std::string text(kShownDaemonBytes, '\0');
+  text.resize(static_cast<size_t>(std::max<ssize_t>(::pread(log.get(), text.data(), text.size(), from), 0)));
+  return text;
+}
+
+void Daemon::terminate() {
+  if (is_running()) ::kill(pid_, SIGTERM);
+}
+
+// Unlike its id, a process's descriptor never comes to name another process (pidfd_open(2)).
+Result<void> Daemon::end_with(const Daemon& other) const {
+  const Fd watched(static_cast<int>(::syscall(SYS_pidfd_open, other.pid_, 0)));
+  const Fd own(static_cast<int>(::syscall(SYS_pidfd_open, pid_, 0)));
+  const pid_t watcher = watched.get() < 0 || own.get() < 0 ? -1 : ::fork();
+  if (watcher < 0) return system_error(errno, "watching a process");
+  if (watcher > 0) return {};
+
+  if (!detach_with(watched.get(), own.get())) ::_exit(1);
+  pollfd ended{STDIN_FILENO, POLLIN, 0};
+  while (::poll(&ended, 1, -1) < 0 && errno == EINTR) {
+  }
+  ::syscall(SYS_pidfd_send_signal, STDOUT_FILENO, SIGTERM, nullptr, 0);
+  ::_exit(0);
+}
+
+}  // namespace kith::platform

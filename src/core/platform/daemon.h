@@ -1,0 +1,42 @@
+// A program in the background, which outlives the command that starts it and that command's terminal.
+#pragma once
+
+#include <sys/types.h>
+
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+
+namespace kith::platform {
+
+class Daemon {
+ public:
+  struct Options {
+    std::vector<std::string> command;  // the program's path, then its arguments
+    std::string log;                   // the file that both outputs are appended to
+    // If this process is root and that user exists, the program runs as that user, in its home.
+    std::string user{};
+    std::string runtime_folder{};  // made for that user, if it is missing
+  };
+  // The caller has no other threads. A program that cannot be executed says so in the log, and exits.
+  static Result<Daemon> start(Options options);
+
+  bool is_running();
+  // The last few kilobytes of what it has written.
+  std::string output() const;
+  void terminate();  // SIGTERM
+  // Leaves a small process behind, which terminates this program once the other one has ended.
+  Result<void> end_with(const Daemon& other) const;
+
+ private:
+  Daemon(pid_t pid, std::string log, off_t log_start)
+      : pid_(pid), log_(std::move(log)), log_start_(log_start) {}
+
+  pid_t pid_;
+  std::string log_;
+  off_t log_start_;
+  bool reaped_ = false;  // its id may be another process's by now
+};
+
+}  // namespace kith::platform

@@ -1,0 +1,210 @@
+#include "app/cli/cli_start.h"
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <thread>
+
+#include "app/cli/config_folder.h"
+#include "app/cli/local_config.h"
+#include "base/in_words.h"
+#include "base/text.h"
+#include "platform/command.h"
+#include "platform/daemon.h"
+#include "platform/handover.h"
+#include "platform/runtime.h"
+#include "platform/system_disk.h"
+#include "runtime/scope.h"
+
+namespace kith::app {
+namespace {
+
+constexpr Duration kStartOrStopTimeout = 120s, kStartOrStopPoll = 50ms;
+constexpr const char* kSystemBridgeFile = "/etc/kith-bridge/bridge.yaml";
+
+bool comes_true_in_time(const std::function<bool()>& condition) {
+  const auto until = std::chrono::steady_clock::now() + kStartOrStopTimeout;
+  while (!condition()) {
+    if (std::chrono::steady_clock::now() > until) return false;
+    std::this_thread::sleep_for(kStartOrStopPoll);
+  }
+  return true;
+}
+
+runtime::Task<void> await_systemctl(platform::Runtime& threads, std::vector<std::string> words,
+                                    Result<platform::CommandResult>& result) {
+  auto running = platform::run_command(threads.control(), std::move(words),
+                                       threads.control().now() + kStartOrStopTimeout, {});
+  result = co_await std::move(running);
+  threads.stop();
+}
+
+Result<void> run_systemctl(const std::string& verb, const std::string& unit) {
+  const std::vector<std::string> words{"/usr/bin/env", "systemctl", verb, unit};
+  Result<platform::CommandResult> result = platform::CommandResult();
+  platform::Runtime threads(0);
+  runtime::Scope scope;
+  threads.control().post([&] { scope.spawn(await_systemctl(threads, words, result)); });
+  threads.control().run();
+  if (result && result->status == 0) return {};
+  return Error(Code::io, "`systemctl " + verb + " " + unit + "` failed; see `journalctl -u " + unit + "`\n" +
+                             (result ? result->output : std::string(result.error().message())));
+}
+
+class NodeStarter {
+ public:
+  // The source names its file.
+  NodeStarter(Shell& shell, SourceOptions source) : shell_(shell), source_(std::move(source)) {}
+
+  Result<void> run() {
+    KITH_TRY_VOID(check_may_set_up(file_));
+    // The node itself reports the file's problems, since it may have other secrets than this command.
+    const Loaded loaded = load_from_sources(source_, shell_.around, nullptr);
+    socket_ = loaded.config.control.socket;
+    if (!loaded.config.control.enabled)
+      return Error(Code::invalid, "control.disabled is set, so nobody could ask the node: use `kith run`");
+    if (socket_.empty())
+      return Error(Code::not_found,
+                   loaded.problems.empty() ? "no configuration" : loaded.problems[0].message);
+    if (!health().empty()) {
+      shell_.out << "Kith runs already. `kith restart" << option_ << "` restarts it.\n";
+      return {};
+    }
+    return is_run_by_systemd(shell_, file_) ? start_units() : start_in_background();
+  }
+
+ private:
+  // "" if no node responds.
+  std::string health() const {
+    const Result<ControlAnswer> answer = shell_.ask_node(socket_, "GET", "/v1/health", 1s);
+    return answer ? std::string(find_string(answer->body, "status")) : "";
+  }
+
+  bool has_started() const {
+    const std::string status = health();
+    return !status.empty() && status != "starting" && status != "syncing";
+  }
+
+  Result<void> check_serves() const {
+    if (const std::string status = health(); status == "up" || status == "standby") return {};
+    return Error(Code::unavailable, "the node does not serve yet: `kith status" + option_ + "` says why");
+  }
+
+  Result<void> start_units() {
+    std::vector<std::string> units{"kith"};
+    if (shell_.files.exists(kSystemBridgeFile)) units.emplace_back("kith-bridge");
+    for (const std::string& unit : units)
+      for (const char* verb : {"enable", "restart"}) KITH_TRY_VOID(run_systemctl(verb, unit));
+    comes_true_in_time([this] { return has_started(); });
+    KITH_TRY_VOID(check_serves());
+    shell_.out << "Kith runs as a service, so its commands need sudo. `journalctl -u "
+               << joined(units, " -u ") << "` shows the log.\n";
+    return {};
+  }
+
+  // In /etc/kith, as in a container without systemd, the programs get the users of the units.
+  platform::Daemon::Options daemon_options(const char* command, const std::string& file,
+                                           const std::string& unit) const {
+    std::error_code ignored;
+    return {.command = {platform::own_program(), command, "--config",
+                        is_system_ ? std::filesystem::absolute(file, ignored).string() : file},
+            .log = is_system_ ? "/var/log/" + unit + ".log"
+                              : std::filesystem::path(file).replace_extension("log").string(),
+            .user = is_system_ ? unit : ""};
+  }
+
+  Result<void> start_in_background() {
+    platform::Daemon::Options options = daemon_options("run", file_, "kith");
+    options.runtime_folder = "/run/kith";
+    if (!source_.secret_provider.empty())
+      options.command.push_back("--secretProvider=" + source_.secret_provider);
+    if (source_.verbose) options.command.emplace_back("--verbose");
+    KITH_TRY(platform::Daemon node, platform::Daemon::start(options));
+    comes_true_in_time([&] { return !node.is_running() || has_started(); });
+    if (!node.is_running()) return failure_of("the node", node);
+    if (Result<void> started = start_bridge(node); !started) {
+      node.terminate();
+      comes_true_in_time([&] { return !node.is_running(); });
+      return started;
+    }
+    KITH_TRY_VOID(check_serves());
+    shell_.out << "Kith runs in the background, and logs to " << options.log << ". `kith leave" << option_
+               << "` stops it.\n";
+    return {};
+  }
+
+  Result<void> start_bridge(const platform::Daemon& node) {
+    std::filesystem::path path(file_);
+    if (path.filename() != kLocalConfig) return {};  // the nodes of one folder would share the bridge
+    const std::string file = is_system_ ? kSystemBridgeFile : path.replace_filename("bridge.yaml").string();
+    if (!shell_.files.exists(file)) return {};
+    if (!is_trusted_file(file, shell_.around)) {
+      shell_.err << "warning: another user can change " << file << ", so run `kith bridge` yourself\n";
+      return {};
+    }
+    KITH_TRY(platform::Daemon bridge, platform::Daemon::start(daemon_options("bridge", file, "kith-bridge")));
+    if (Result<void> tied = bridge.end_with(node); !tied) {
+      bridge.terminate();
+      return tied;
+    }
+    // The bridge has no control socket.
+    const auto listens = [&bridge] { return bridge.output().find("bridge listening") != std::string::npos; };
+    if (!comes_true_in_time([&] { return !bridge.is_running() || listens(); }) || !bridge.is_running())
+      return failure_of("the stdio bridge", bridge);
+    shell_.err << bridge.output();  // with its warning if the servers can read the node's secrets
+    return {};
+  }
+
+  Error failure_of(const std::string& what, const platform::Daemon& program) const {
+    shell_.err << program.output();
+    return {Code::io, what + " did not start: remove the cause above, and run `kith start" + option_ + "`"};
+  }
+
+  Shell& shell_;
+  const SourceOptions source_;
+  const std::string file_ = source_.config;
+  const std::string option_ = config_option(file_, shell_.around);
+  const bool is_system_ = is_in_system_folder(file_);
+  std::string socket_;
+};
+
+}  // namespace
+
+bool is_run_by_systemd(const Shell& shell, const std::string& file) {
+  const auto has_unit = [&shell](const char* prefix) {
+    return shell.files.exists(std::string(prefix) + "/systemd/system/kith.service");
+  };
+  std::error_code failed;
+  return std::filesystem::equivalent(file, kDefaultConfig, failed) &&
+         std::filesystem::is_directory("/run/systemd/system", failed) &&
+         std::ranges::any_of(std::array{"/etc", "/usr/local/lib", "/usr/lib", "/lib"}, has_unit);
+}
+
+bool is_state_in_use(const std::string& state_path) {
+  std::error_code failed;
+  if (!std::filesystem::exists(state_path + ".state/lock", failed)) return false;
+  const Result<platform::Fd> lock = platform::lock_folder(state_path + ".state");
+  return !lock && lock.error().code() == Code::conflict;
+}
+
+Result<void> stop_node(Shell& shell, const Config& config) {
+  const std::string& socket = config.control.socket;
+  const auto responds = [&] { return static_cast<bool>(shell.ask_node(socket, "GET", "/v1/health", 5s)); };
+  if (!responds()) return {};
+  (void)shell.ask_node(socket, "POST", "/v1/leave", 5s);
+  if (!comes_true_in_time([&] { return !is_state_in_use(config.state_path) && !responds(); }))
+    return Error(Code::timeout, "the node at " + socket + " does not stop: stop it, and begin again");
+  shell.out << "stopped the node that ran here\n";
+  return {};
+}
+
+Result<void> start_node(Shell& shell, const SourceOptions& source) {
+  SourceOptions named = source;
+  KITH_TRY(named.config, choose_config(source, shell.around));
+  if (named.config.empty() || named.config == "-")
+    return Error(Code::invalid, "a node without a configuration file needs `kith run`");
+  shell.out << std::flush;
+  return NodeStarter(shell, std::move(named)).run();
+}
+
+}  // namespace kith::app

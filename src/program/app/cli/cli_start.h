@@ -1,0 +1,23 @@
+// `kith start`, which is also the last act of `kith init --start` and `kith join`. systemd runs the node of
+// /etc/kith. Any other node runs in the background, with its log beside its file.
+#pragma once
+
+#include <string>
+
+#include "app/cli/cli.h"
+
+namespace kith::app {
+
+// Whether systemd's unit runs the node of this configuration file.
+bool is_run_by_systemd(const Shell& shell, const std::string& file);
+
+bool is_state_in_use(const std::string& state_path);
+
+// Stops the node that runs with this configuration, if one does, and waits until it is gone.
+Result<void> stop_node(Shell& shell, const Config& config);
+
+// Starts the node unless it runs, and its stdio bridge if it has a file for one. Returns once the node
+// serves.
+Result<void> start_node(Shell& shell, const SourceOptions& source);
+
+}  // namespace kith::app

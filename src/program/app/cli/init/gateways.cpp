@@ -1,0 +1,86 @@
+#include "app/cli/init/gateways.h"
+
+#include <algorithm>
+
+#include "app/cli/init/company.h"
+#include "app/cli/init/protect.h"
+#include "app/cli/init/site.h"
+
+namespace kith::app {
+namespace {
+
+bool names_one_of(const Interview& interview, const std::vector<const InitFlag*>& flags) {
+  return std::ranges::any_of(flags,
+                             [&interview](const InitFlag* flag) { return !interview.given(*flag).empty(); });
+}
+
+// Returns the connector's name.
+Result<std::string> plan_gateway_login(Interview& interview, InitPlan& plan, const http::Url& url) {
+  KITH_TRY(std::string provider, interview.offer(kProviderFlag, [](const std::string& value) {
+    return value == "own" ? Result<void>() : check_provider_type(value);
+  }));
+  if (provider == "own") {
+    plan_own_users(url, plan);
+  } else if (provider.empty()) {
+    plan.has_own_users = true;
+    plan.admin_keys = {"connector: staff", "roleClaim: groups"};
+    plan.blocks = "connectors:\n  - { name: staff, type: local, enabled: true, ownUsers: {} }\n";
+  } else {
+    KITH_TRY_VOID(plan_provider(interview, plan, provider));
+  }
+  if (plan.has_models && provider != "own") plan.blocks += "account: {}\n";
+  return plan.has_own_users ? std::string("staff") : provider;
+}
+
+Result<void> plan_gateways(Interview& interview, FirstSecrets& secrets, InitPlan& plan, bool has_tools) {
+  plan.has_database = true;
+  KITH_TRY(const http::Url url, plan_url(interview, plan));
+  KITH_TRY(const std::string connector, plan_gateway_login(interview, plan, url));
+  std::vector<InitModelProvider> models;
+  std::string tools;
+  if (plan.has_models) {
+    KITH_TRY(models, plan_models(interview, plan, connector));
+  }
+  if (has_tools) {
+    KITH_TRY(tools, plan_tools(interview, secrets, plan));
+  }
+  const size_t site_start = plan.blocks.size();
+  KITH_TRY(const size_t app_count, plan_site(interview, secrets, plan, url, connector));
+  // The secrets are asked for last, but `apps` has to end the file.
+  const std::string site =
+      plan.blocks.substr(site_start) + (has_tools && app_count == 0 ? "apps:\n" : "") + tools;
+  plan.blocks.resize(site_start);
+  KITH_TRY_VOID(plan.has_own_users ? plan_mail(interview, secrets, plan)
+                                   : plan_client_secret(interview, secrets, plan, connector));
+  KITH_TRY(const std::string providers, plan_model_providers(interview, secrets, models));
+  plan.blocks += providers + site;
+  return {};
+}
+
+}  // namespace
+
+Journey models_journey() {
+  return {.name = "models",
+          .summary = "give developers language models, each within a budget",
+          .flags = model_flags(),
+          .is_chosen = [](const Interview& interview) { return names_one_of(interview, model_flags()); },
+          .plan =
+              [](Interview& interview, FirstSecrets& secrets, InitPlan& plan) {
+                plan.has_models = true;
+                return plan_gateways(interview, secrets, plan, false);
+              }};
+}
+
+Journey tools_journey() {
+  return {.name = "tools",
+          .summary = "give agents MCP servers and REST APIs, with a login and approvals",
+          .flags = tool_flags(),
+          .is_chosen = [](const Interview& interview) { return names_one_of(interview, tool_flags()); },
+          .plan =
+              [](Interview& interview, FirstSecrets& secrets, InitPlan& plan) {
+                plan.has_models = names_one_of(interview, model_flags());
+                return plan_gateways(interview, secrets, plan, true);
+              }};
+}
+
+}  // namespace kith::app

@@ -1,0 +1,130 @@
+// The journey Models: people get their own keys for the LLM gateway, each with a budget
+// (docs/start/models.md).
+#include <algorithm>
+#include <cctype>
+
+#include "app/cli/init/gateways.h"
+#include "base/in_words.h"
+#include "base/text.h"
+#include "http/message.h"
+
+namespace kith::app {
+namespace {
+
+constexpr InitFlag kModelsFlag{
+    "--models",
+    "Offer a provider's models, as [NAME=]TYPE[,BASE_URL], with its key from NAME_API_KEY or standard input; "
+    "may be repeated",
+    "A model provider, such as anthropic, openai, ollama, stand-in or lab=compatible,http://10.0.0.5/v1",
+    true};
+constexpr InitFlag kBudgetFlag{"--budget", "The US dollars that each person may spend in a month",
+                               "Each person's monthly budget in US dollars"};
+constexpr InitFlag kTeamFlag{
+    "--team", "A group that is a team, such as web or 'team-*' (default: all); may be repeated",
+    "If not every group is a team, one that is, such as web or team-*", true};
+
+bool is_self_hosted_type(std::string_view type) { return type == "ollama" || type == "vllm"; }
+
+// The configuration's own check knows the types. No message quotes the value, in case somebody put a key
+// there.
+Result<InitModelProvider> parse_model_provider(const std::string& value) {
+  constexpr size_t kMaxWordBytes = 24;
+  const size_t comma = value.find(',');
+  const std::string head = lower(value.substr(0, comma));
+  InitModelProvider provider{.name = head.substr(0, head.find('=')),
+                             .type = head.substr(head.find('=') + 1),  // npos + 1 is 0
+                             .base_url = comma == std::string::npos ? "" : value.substr(comma + 1)};
+  const auto is_name = [](const std::string& word) {
+    return is_word_with(word, "-") && word.size() <= kMaxWordBytes;
+  };
+  const bool needs_url = comma != std::string::npos || provider.type == "compatible";
+  if (!is_name(provider.name) || !is_name(provider.type) ||
+      (needs_url && !http::parse_url(provider.base_url)))
+    return Error(Code::invalid,
+                 "expected [NAME=]TYPE[,BASE_URL] without a key, such as anthropic or "
+                 "lab=compatible,http://10.0.0.5/v1");
+  return provider;
+}
+
+Result<void> check_init_budget(const std::string& value) {
+  if (is_digit(value.front()) && value.find_first_not_of("0123456789.") == std::string::npos) return {};
+  return unexpected_value(value, "a number of US dollars, such as 50");
+}
+
+// Returns the provider's entry api_key, or "".
+Result<std::string> plan_model_key(Interview& interview, FirstSecrets& secrets,
+                                   const InitModelProvider& provider) {
+  if (provider.type == "stand-in") return std::string();
+  const std::string secret_name = provider.name + ".api-key";
+  std::string variable = provider.name + "_API_KEY";
+  for (char& c : variable) c = c == '-' ? '_' : static_cast<char>(std::toupper(c));
+  const bool is_optional = !provider.base_url.empty() || is_self_hosted_type(provider.type);
+  KITH_TRY(const std::string key,
+           interview.api_key("API key of " + provider.name + (is_optional ? " (Enter for none)" : ""),
+                             variable, secrets.has(secret_name) || provider.type == "ollama"));
+  if (!key.empty()) KITH_TRY_VOID(secrets.add(secret_name, key));
+  if (secrets.has(secret_name)) return ", api_key: <" + secret_name + ">";
+  if (is_optional) return std::string();
+  return Error(Code::invalid, "the API key of " + provider.name + " is missing: set " + variable +
+                                  ", or write it to standard input");
+}
+
+const char* source_of_teams(std::string_view connector) {
+  if (connector == "staff") return "A person's group is their team.\n";
+  if (connector == "google") return "Google sends no groups, so everybody is in the team /users.\n";
+  return "A person's group is their team, so let your provider send the claim groups.\n";
+}
+
+}  // namespace
+
+std::vector<const InitFlag*> model_flags() { return {&kModelsFlag, &kBudgetFlag, &kTeamFlag}; }
+
+Result<std::vector<InitModelProvider>> plan_models(Interview& interview, InitPlan& plan,
+                                                   std::string_view connector) {
+  std::vector<InitModelProvider> providers;
+  KITH_TRY_VOID(interview.collect(kModelsFlag, 1, [&providers](const std::string& value) -> Result<void> {
+    KITH_TRY(InitModelProvider provider, parse_model_provider(value));
+    if (std::ranges::count(providers, provider.name, &InitModelProvider::name) > 0)
+      return unexpected_value(provider.name, "each name once; NAME=TYPE gives another");
+    providers.push_back(std::move(provider));
+    return {};
+  }));
+  KITH_TRY(const std::string budget, interview.require(kBudgetFlag, check_init_budget));
+  std::vector<std::string> teams;
+  if (connector != "google") {
+    KITH_TRY(teams, interview.collect(kTeamFlag, 0, [](const std::string&) { return Result<void>(); }));
+  }
+  if (teams.empty()) teams.emplace_back("*");
+  for (std::string& team : teams) team = yaml_quoted(team);
+  plan.blocks += R"yaml(llm:
+  limits: { unpricedModels: estimate }
+  selfService:
+    enabled: true
+    loginApp: kith-cli
+    terms:
+      - { authorization: { allowAll: true }, teams: [)yaml" +
+                 joined(teams) + "], budget: { amount: " + budget + " } }\n";
+  plan.before_start += "\nEverybody who can sign in may spend $" + budget +
+                       " a month. They get a key and their client's settings at\n  " + plan.url +
+                       "/.kith/account\nor run `kith login " + plan.url + "`. " + source_of_teams(connector);
+  plan.after_start.push_back({"To see what each team has spent:", "kith admin usage get teams days=30"});
+  return providers;
+}
+
+Result<std::string> plan_model_providers(Interview& interview, FirstSecrets& secrets,
+                                         const std::vector<InitModelProvider>& providers) {
+  std::string block = providers.empty() ? "" : "providers:\n";
+  for (const InitModelProvider& provider : providers) {
+    KITH_TRY(const std::string key, plan_model_key(interview, secrets, provider));
+    block.append("  ").append(provider.name).append(": { type: ");
+    block += provider.type == "compatible" ? "openai, dialects: [chat]" : provider.type;
+    if (!provider.base_url.empty()) block += ", base_url: " + yaml_quoted(provider.base_url);
+    block += key;
+    block += is_self_hosted_type(provider.type) || provider.type == "stand-in"
+                 ? ", price_factor: 0 }  # its models are free\n"
+                 : " }\n";
+  }
+  return block;
+}
+
+}  // namespace kith::app

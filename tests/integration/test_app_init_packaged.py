@@ -1,0 +1,75 @@
+"""`kith init` and `kith join` beside the Debian package's files, in namespaces that end with each test."""
+
+import json
+import subprocess
+
+from harness.testing import ProcessTest, program
+from harness.tiers import slow
+from package.deb import default_configuration
+
+MACHINE = """
+ip link set lo up
+mount -t tmpfs -o mode=755 none /run
+mkdir /run/upper /run/work /run/bin
+mount -t overlay -o lowerdir=/etc,upperdir=/run/upper,workdir=/run/work none /etc
+touch /run/bin/kith && mount --bind "$PROGRAM" /run/bin/kith
+for folder in /var/lib /var/log; do mount -t tmpfs -o mode=755 none $folder; done
+rm -rf /etc/kith /etc/kith-bridge
+for user in kith kith-bridge; do id $user || useradd --system --user-group --home-dir /var/lib/$user $user; done
+kith init /etc/kith
+cp shipped.yaml /etc/kith/kith.yaml
+"""
+# A stand-in for systemd that notes what it is asked.
+SYSTEMD = """
+mkdir -p /run/systemd/system /etc/systemd/system /run/kith /var/lib/kith
+touch /etc/systemd/system/kith.service
+echo '#!/bin/sh
+echo "$*" >> asked
+[ "$*" != "restart kith" ] || kith run > service.log 2>&1 &' > /run/bin/systemctl
+chmod +x /run/bin/systemctl
+"""
+TOOLS = "kith init --url http://localhost:8080 --stdio time=cat --api shop=shop.json,http://127.0.0.1:8000"
+
+
+@slow("nodes stop with the product's drain delay")
+class Packaged(ProcessTest):
+    def play(self, script):
+        unshare = ["unshare", "--mount", "--net", "--pid", "--kill-child", "--mount-proc"]
+        if subprocess.run([*unshare, "true"], capture_output=True).returncode != 0:
+            self.skipTest("needs namespaces")
+        self.run_.path("shipped.yaml", default_configuration(program().resolve(), self.run_.dir))
+        self.run_.path(
+            "shop.json", json.dumps({"openapi": "3.1.0", "paths": {"/pay": {"post": {"operationId": "pay"}}}})
+        )
+        env = {"PATH": "/run/bin:/usr/sbin:/usr/bin:/sbin:/bin", "PROGRAM": str(program().resolve())}
+        command = [*unshare, "bash", "-ec", f"exec 2>&1\n({MACHINE}) > /dev/null\n{script}"]
+        done = subprocess.run(
+            command, cwd=self.run_.dir, env=env, input="", capture_output=True, text=True, timeout=300
+        )
+        self.assertEqual(done.returncode, 0, done.stdout)
+        return done.stdout
+
+    def test_a_quick_start_sets_up_the_service_once(self):
+        printed = self.play(f"{SYSTEMD}kith start\nrm asked\n{TOOLS} --start --invite ann\nkith status\n! {TOOLS}")
+        self.assertRegex(printed, "(?s)stopped the node.*as a service.*Nothing needs attention.*kith.yaml exists")
+        asked = (self.run_.dir / "asked").read_text().splitlines()
+        self.assertEqual(asked, ["enable kith", "restart kith", "enable kith-bridge", "restart kith-bridge"])
+
+    def test_plain_init_writes_here_and_commands_still_address_the_service(self):
+        printed = self.play(f"{SYSTEMD}kith init\nkith status || {TOOLS}")
+        self.assertRegex(printed, "(?s)wrote kith.yaml.*run -c kith.yaml.*/run/kith/kith.sock.*systemctl restart kith")
+
+    def test_another_user_hears_of_sudo_and_a_node_in_use_needs_force(self):
+        printed = self.play(
+            f"runuser -u nobody -- {TOOLS} || kith start\nkith admin auth-keys create name=a\n! {TOOLS}"
+        )
+        self.assertRegex(printed, "(?s)with sudo.*kith.yaml exists")
+
+    def test_without_systemd_each_program_gets_its_own_user(self):
+        printed = self.play(f"{TOOLS} --start\nps -eo user:20,args")
+        self.assertRegex(printed, r"(?ms)^kith +\S+ run .*^kith-bridge +\S+ bridge ")
+
+    def test_one_command_joins(self):
+        first = "kith init first\nsed -i 's/127.0.0.1:/127.0.0.1:1/' first/kith.yaml\nkith start -c first/kith.yaml\n"
+        join = "kith join-token --address 127.0.0.1 -c first/kith.yaml | kith join\nkith members"
+        self.assertIn("2 members, ready", self.play(f"{SYSTEMD}kith start\n{first}{join}"))
