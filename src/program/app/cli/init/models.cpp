@@ -72,6 +72,9 @@ Result<std::string> plan_model_key(Interview& interview, FirstSecrets& secrets,
 const char* source_of_teams(std::string_view connector) {
   if (connector == "staff") return "A person's group is their team.\n";
   if (connector == "google") return "Google sends no groups, so everybody is in the team /users.\n";
+  if (connector == "oidc")
+    return "A person's group is their team. If your provider sends the claim groups\n"
+           "only for the scope groups, add that to `scopes` in the file.\n";
   return "A person's group is their team, so let your provider send the claim groups.\n";
 }
 

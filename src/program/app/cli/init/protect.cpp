@@ -135,7 +135,10 @@ Result<void> plan_provider(Interview& interview, InitPlan& plan, const std::stri
            interview.require(kClientIdFlag, [](const std::string&) { return Result<void>(); }));
   const std::string secret_name = type + ".secret";
   // Personal keys outlast a session, so Kith has to notice a leaver. The other types do that by default.
-  const char* refresh = plan.has_models && type == "oidc" ? ",\n      offlineAccess: { enabled: true }" : "";
+  // Keycloak and others refuse a login with the scope groups unless somebody has defined it.
+  const char* refresh = plan.has_models && type == "oidc"
+                            ? ",\n      scopes: openid profile email, offlineAccess: { enabled: true }"
+                            : "";
   plan.blocks = "connectors:\n  - { type: " + type + ", " + keys + ", oauthClientID: " + yaml_quoted(id) +
                 ", oauthClientSecret: <" + secret_name + ">" + refresh + " }\n";
   return {};
