@@ -13,6 +13,10 @@ def cpu_ns(pid: int) -> int:
     return cpu_ns_by_thread(pid).total()
 
 
+def thread_count(pid: int) -> int:
+    return len(list(pathlib.Path(f"/proc/{pid}/task").iterdir()))
+
+
 def wakeups(pid: int) -> int:
     """How often its threads have gone to sleep of their own accord, and so been woken."""
     statuses = (one.read_text() for one in pathlib.Path(f"/proc/{pid}/task").glob("*/status"))

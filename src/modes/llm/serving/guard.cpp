@@ -423,8 +423,8 @@ runtime::Task<Result<Passage>> Guard::scan(bool is_quick, const std::function<Re
   const std::function<Result<Passage>()> unless_left = [&job, left = ctx_.hangup.token()] {
     return left.stop_requested() ? Result<Passage>(Error(Code::limit, "the client has left")) : job();
   };
-  auto filtering = runtime::run_in_pool<Result<Passage>>(ctx_.services.loop,
-                                                         ctx_.services.node.scan_threads.pool(), unless_left);
+  auto filtering =
+      runtime::run_in_pool<Result<Passage>>(ctx_.services.loop, ctx_.services.node.scan_threads, unless_left);
   std::optional<Result<Passage>> passage = co_await std::move(filtering);
   if (!passage) co_return Error(Code::limit, "this node is too busy");
   co_return std::move(*passage);

@@ -12,8 +12,8 @@
 #include "modes/llm/routing/caller.h"
 #include "modes/llm/routing/catalog.h"
 #include "modes/llm/serving/call_webhook.h"
-#include "modes/llm/serving/scan_threads.h"
 #include "modes/llm/shared/signers.h"
+#include "platform/pool.h"
 #include "runtime/sync.h"
 
 namespace kith::modes::llm {
@@ -31,7 +31,9 @@ struct NodeServices {
   std::atomic<bool> fetches_prices{false};              // one of the loops does
   std::atomic<bool> watches_budgets{false};             // likewise
   std::atomic<bool> keeps_up{false};                    // likewise
-  ScanThreads scan_threads{};
+  // Where guardrails scan long texts. A burst of prompts would fill the short queue of the node's pool. A job
+  // holds no copy of its text, and its request waits for it, so none is left when this ends.
+  platform::ThreadPool scan_threads{2, 10'000};
 };
 
 struct Services {

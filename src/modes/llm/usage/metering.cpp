@@ -164,7 +164,7 @@ runtime::Task<Result<void>> Metering::save(metering::SavedQuotas changes) {
     return quota_file_.save(changes, now);
   };
   std::optional<Result<void>> saved = co_await runtime::run_in_pool<Result<void>>(loop_, quota_thread_, job);
-  if (!saved) co_return Error(Code::cancelled, "the node is stopping");
+  if (!saved) co_return Error(Code::unavailable, "the file of limits is busy");
   needs_all_quotas_ = !*saved && (needs_all_quotas_ || saved->error().code() == Code::protocol);
   if (!*saved && !is_quota_file_failing_)
     log_.error("limits cannot be saved, so this node does not vote on them",

@@ -85,7 +85,7 @@ runtime::Task<Result<void>> Metering::end_loss(std::string why) {
   if (!is_saved) co_return Error(Code::io, "the limits cannot be saved");
   const std::function<Result<void>()> job = [this] { return quota_file_.note_loss({}); };
   std::optional<Result<void>> done = co_await runtime::run_in_pool<Result<void>>(loop_, quota_thread_, job);
-  if (!done) co_return Error(Code::cancelled, "the node is stopping");
+  if (!done) co_return Error(Code::unavailable, "the file of limits is busy");
   co_return std::move(*done);
 }
 
