@@ -50,7 +50,7 @@ Codec<std::string> any_scalar() {
 }
 
 Codec<bool> flag() {
-  return leaf<bool>(
+  static const Codec<bool> made = leaf<bool>(
       {Shape::Kind::flag, "true or false"},
       [](const std::string& value) -> Result<bool> {
         if (iequals(value, "true")) return true;
@@ -58,6 +58,7 @@ Codec<bool> flag() {
         return plain_mismatch();
       },
       [](const bool& value) { return json::value(value); });
+  return made;
 }
 
 Codec<Duration> duration(Duration min, Duration max) {

@@ -216,10 +216,9 @@ Codec<std::vector<T>> list(Codec<T> item, std::string expected = "a list", bool 
   shape.secret = item.shape.secret;
   auto show = item.show;
   return {shape,
-          [shape, item](Reader& reader, const Node& node, std::vector<T>& out) {
+          [shape, read = item.read](Reader& reader, const Node& node, std::vector<T>& out) {
             out.clear();
-            read_items(reader, node, shape,
-                       [&](const Node& one) { item.read(reader, one, out.emplace_back()); });
+            read_items(reader, node, shape, [&](const Node& one) { read(reader, one, out.emplace_back()); });
           },
           [show](const std::vector<T>& values) {
             json::array out;
@@ -237,9 +236,9 @@ Codec<std::map<std::string, T, Less>> map_of(Codec<T> item, std::string expected
   Shape shape{Shape::Kind::map, std::move(expected), {}, 0, INT64_MAX, {}, {item.shape}};
   auto show = item.show;
   return {shape,
-          [shape, item](Reader& reader, const Node& node, std::map<std::string, T, Less>& out) {
+          [shape, read = item.read](Reader& reader, const Node& node, std::map<std::string, T, Less>& out) {
             read_map(reader, node, shape,
-                     [&](const std::string& key, const Node& value) { item.read(reader, value, out[key]); });
+                     [&](const std::string& key, const Node& value) { read(reader, value, out[key]); });
           },
           [show](const std::map<std::string, T, Less>& values) {
             json::object out;
@@ -253,40 +252,33 @@ using ReadKey = std::function<void(const Property&, size_t index, const Entry&)>
 void read_object(Reader& reader, const Node& node, const std::vector<Property>& properties,
                  const ReadKey& read);
 
-template <class T>
-std::vector<Property> properties_of(const Keys<T>& keys) {
-  std::vector<Property> out;
-  for (const Key<T>& key : keys) out.push_back(key.property);
-  return out;
-}
-
-template <class T>
-void read_keys(Reader& reader, const Node& node, const Keys<T>& keys, const std::vector<Property>& properties,
-               T& out) {
-  read_object(reader, node, properties, [&](const Property&, size_t index, const Entry& entry) {
-    keys[index].read(reader, entry.value, out);
-  });
-}
-
-template <class T>
-json::object show_keys(const Keys<T>& keys, const T& value) {
-  json::object out;
-  for (const Key<T>& key : keys) {
-    if (auto shown = key.show(value)) out[key.property.name] = std::move(*shown);
-  }
-  return out;
-}
-
-// A map with known keys that make up a T.
+// A map with known keys that make up a T. The tables stay in memory for reloads, so the shape has the only
+// copy of the properties, and each function keeps no more than it calls.
 template <class T>
 Codec<T> object(Keys<T> keys, std::string expected = "a map") {
-  SharedList<Property> properties = properties_of(keys);
-  Shape shape{Shape::Kind::object, std::move(expected), {}, 0, INT64_MAX, properties, {}};
-  return {shape,
-          [keys, properties](Reader& reader, const Node& node, T& out) {
-            read_keys(reader, node, keys, properties.items(), out);
+  SharedList<Property> properties;
+  std::vector<decltype(Key<T>::read)> reads;
+  std::vector<decltype(Key<T>::show)> shows;
+  properties.edit().reserve(keys.size());
+  for (Key<T>& key : keys) {
+    properties.edit().push_back(std::move(key.property));
+    reads.push_back(key.read);
+    shows.push_back(key.show);
+  }
+  return {Shape{Shape::Kind::object, std::move(expected), {}, 0, INT64_MAX, properties, {}},
+          [reads, properties](Reader& reader, const Node& node, T& out) {
+            read_object(reader, node, properties.items(),
+                        [&](const Property&, size_t index, const Entry& entry) {
+                          reads[index](reader, entry.value, out);
+                        });
           },
-          [keys](const T& value) { return json::value(show_keys(keys, value)); }};
+          [shows, properties](const T& value) {
+            json::object out;
+            for (size_t i = 0; i < shows.size(); ++i) {
+              if (auto shown = shows[i](value)) out[properties[i].name] = std::move(*shown);
+            }
+            return json::value(std::move(out));
+          }};
 }
 
 // A map of which one value may stand alone: `http://10.0.0.5` for `{url: http://10.0.0.5}`.
@@ -319,10 +311,11 @@ Key<T> key(std::string name, M T::*member, Codec<M> codec, std::string doc) {
   bool leaf_value = codec.shape.kind != Shape::Kind::object && !codec.shape.secret;
   if (leaf_value && worth_showing(fallback)) property.fallback = std::move(fallback);
   auto show = codec.show;
-  return {
-      std::move(property),
-      [member, codec](Reader& reader, const Node& node, T& out) { codec.read(reader, node, out.*member); },
-      [member, show](const T& value) { return if_worth_showing(show(value.*member)); }};
+  return {std::move(property),
+          [member, read = codec.read](Reader& reader, const Node& node, T& out) {
+            read(reader, node, out.*member);
+          },
+          [member, show](const T& value) { return if_worth_showing(show(value.*member)); }};
 }
 
 // A member that may be absent.
@@ -330,8 +323,8 @@ template <class T, class M>
 Key<T> optional_key(std::string name, std::optional<M> T::*member, Codec<M> codec, std::string doc) {
   auto show = codec.show;
   return {Property{std::move(name), std::move(doc), codec.shape},
-          [member, codec](Reader& reader, const Node& node, T& out) {
-            codec.read(reader, node, (out.*member).emplace());
+          [member, read = codec.read](Reader& reader, const Node& node, T& out) {
+            read(reader, node, (out.*member).emplace());
           },
           [member, show](const T& value) -> std::optional<json::value> {
             if (!(value.*member)) return std::nullopt;
@@ -353,24 +346,30 @@ Key<T> key_with(std::string name, Shape shape, std::function<Result<void>(const 
           [show](const T& value) { return if_worth_showing(show(value)); }};
 }
 
+// The holds of all these keys as one.
 template <class T>
-void hold_keys(const Keys<T>& keys, const T& running, T& next) {
+typename Key<T>::Hold hold_of(const Keys<T>& keys) {
+  std::vector<typename Key<T>::Hold> holds;
   for (const Key<T>& key : keys)
-    if (key.hold) key.hold(running, next);
+    if (key.hold) holds.push_back(key.hold);
+  return [holds](const T& running, T& next) {
+    for (const auto& hold : holds) hold(running, next);
+  };
 }
 
 // Nested keys of the same struct: `lifetime: {maxTimeout: ...}` of a session.
 template <class T>
 Key<T> group(std::string name, std::string doc, Keys<T> keys) {
-  auto codec = object<T>(keys);
+  auto hold = hold_of(keys);
+  auto codec = object<T>(std::move(keys));
   Property property{std::move(name), std::move(doc), codec.shape};
   return {std::move(property), codec.read,
-          [keys](const T& value) -> std::optional<json::value> {
-            json::object shown = show_keys(keys, value);
-            if (shown.empty()) return std::nullopt;
-            return json::value(std::move(shown));
+          [show = codec.show](const T& value) -> std::optional<json::value> {
+            json::value shown = show(value);
+            if (shown.get_object().empty()) return std::nullopt;
+            return shown;
           },
-          [keys](const T& running, T& next) { hold_keys(keys, running, next); }};
+          std::move(hold)};
 }
 
 // The keys of a member, seen as keys of the whole.

@@ -89,7 +89,8 @@ std::pair<std::string, config::Codec<AppConfig>> app_type(config::Keys<AppConfig
 // An entry of ModeType::blocks: the top-level key M::type(), which is read into GatewayConfig::blocks.
 template <class M>
 config::Key<GatewayConfig> block_key(std::string doc, config::Keys<AppConfig> keys) {
-  const auto type = app_type<M>(keys);
+  const auto hold = config::hold_of(keys);
+  const auto type = app_type<M>(std::move(keys));
   return {config::Property{type.first, std::move(doc), type.second.shape},
           [type](config::Reader& reader, const config::Node& node, GatewayConfig& out) {
             AppConfig& block = out.blocks[type.first];
@@ -101,9 +102,9 @@ config::Key<GatewayConfig> block_key(std::string doc, config::Keys<AppConfig> ke
             if (block == value.blocks.end()) return std::nullopt;
             return type.second.show(block->second);
           },
-          [name = type.first, keys](const GatewayConfig& running, GatewayConfig& next) {
+          [name = type.first, hold](const GatewayConfig& running, GatewayConfig& next) {
             if (running.blocks.contains(name) && next.blocks.contains(name))
-              config::hold_keys(keys, running.blocks.at(name), next.blocks.at(name));
+              hold(running.blocks.at(name), next.blocks.at(name));
           }};
 }
 

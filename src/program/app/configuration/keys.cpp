@@ -258,41 +258,38 @@ Keys<Config> make_top_keys(const std::vector<gateway::ModeType>& modes) {
   return std::move(keys) + std::move(missing);
 }
 
-// The tables stay in memory for reloads. object() would keep further copies of the keys, so here their
-// properties move into the codec.
+// The tables stay in memory for reloads.
 struct Tables {
-  Tables() {
-    const std::vector<gateway::ModeType> modes = mode_types();
+  explicit Tables(const std::vector<gateway::ModeType>& modes) : Tables(modes, make_top_keys(modes)) {}
+  Tables(const std::vector<gateway::ModeType>& modes, Keys<Config> keys)
+      : hold(config::hold_of(keys)),
+        codec(config::object(std::move(keys), "a map with the keys of the configuration")) {
+    level_defaults.assign(config::level_defaults().begin(), config::level_defaults().end());
     for (const gateway::ModeType& mode : modes) {
       if (mode.prepare != nullptr) preparations.push_back(mode.prepare);
       if (mode.expand_short_forms != nullptr) expansions.push_back(mode.expand_short_forms);
       if (mode.derive_from_url != nullptr) derivations.push_back(mode.derive_from_url);
       if (mode.admin != nullptr) extensions.push_back(mode.admin);
+      level_defaults.insert(level_defaults.end(), mode.level_defaults.begin(), mode.level_defaults.end());
     }
     extensions.push_back(&users::scim::extension());
     extensions.push_back(&users::erasure_extension());
     extensions.push_back(&users::own_users_extension());
     extensions.push_back(&admin::failover_extension());
     extensions.push_back(&admin::token_extension());
-    keys = make_top_keys(modes);
-    for (Key<Config>& one : keys)
-      codec.shape.properties.edit().push_back(std::exchange(one.property, Property{one.property.name}));
   }
 
   std::vector<decltype(gateway::ModeType::prepare)> preparations;
   std::vector<decltype(gateway::ModeType::expand_short_forms)> expansions;
   std::vector<decltype(gateway::ModeType::derive_from_url)> derivations;
   std::vector<const admin::Extension*> extensions;
-  Keys<Config> keys;  // of their properties only the names
-  Codec<Config> codec{Shape{Shape::Kind::object, "a map with the keys of the configuration"},
-                      [this](config::Reader& reader, const config::Node& node, Config& out) {
-                        read_keys(reader, node, keys, codec.shape.properties.items(), out);
-                      },
-                      [this](const Config& value) { return json::value(show_keys(keys, value)); }};
+  std::vector<config::LevelDefault> level_defaults;
+  Key<Config>::Hold hold;
+  Codec<Config> codec;
 };
 
 const Tables& tables() {
-  static const Tables made;
+  static const Tables made(mode_types());
   return made;
 }
 
@@ -307,16 +304,7 @@ void prepare_for_modes(config::Node& root, const std::string& file, const Surrou
   for (const auto prepare : tables().preparations) prepare(root, file, around, problems);
 }
 
-std::span<const config::LevelDefault> all_level_defaults() {
-  static const std::vector<config::LevelDefault> kRows = [] {
-    const std::span<const config::LevelDefault> common = config::level_defaults();
-    std::vector<config::LevelDefault> all(common.begin(), common.end());
-    for (const gateway::ModeType& mode : mode_types())
-      all.insert(all.end(), mode.level_defaults.begin(), mode.level_defaults.end());
-    return all;
-  }();
-  return kRows;
-}
+std::span<const config::LevelDefault> all_level_defaults() { return tables().level_defaults; }
 
 void expand_short_forms_of_modes(config::Node& root, Problems& problems) {
   for (const auto expand : tables().expansions) expand(root, problems);
@@ -327,7 +315,7 @@ void derive_from_url_for_modes(config::Node& root, const std::string& url) {
 }
 
 void hold_config(const Config& running, Config& next) {
-  hold_keys(tables().keys, running, next);
+  tables().hold(running, next);
   next.gateway.master_key = next.control_plane.server.master_key;
 }
 

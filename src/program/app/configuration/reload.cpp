@@ -40,6 +40,7 @@ void Reloader::note(const Config& running) {
 void Reloader::watch(runtime::Scope& scope, const Config& config) {
   note(config);
   scope.spawn(watch_sources(scope, false));
+  trims_due_ = {ports_.loop.now()};  // for what the start has freed
   scope.spawn(give_back_memory(scope));
   if (source_.file_stamp) scope.spawn(watch_sources(scope, true));
   if (source_.remote) scope.spawn(watch_provider(scope));
