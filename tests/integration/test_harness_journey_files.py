@@ -30,8 +30,11 @@ class JourneyFiles(ProcessTest):
         shown = json.loads(third.command("config", "show", "-o", "json"))
         self.assertEqual((shown["compatibility"], shown["version"]), (newest_level(), "added"))
 
-    def test_company_admits_an_invited_user(self):
-        node = journey_files.company(self.run_, program().resolve(), self.make_upstream().url).start().invite()
+    def test_company_admits_an_invited_user_by_proxy_and_by_forward_auth(self):
+        flags = "--forward-auth", journey_files.ASKING_HOST
+        node = journey_files.company(self.run_, program().resolve(), self.make_upstream().url, *flags)
+        node.start().invite()
+        self.assertEqual(send(node.address, "GET", "/oauth2/auth", node.subrequest("/")).header("Remote-User"), "alice")
         self.assertEqual(seen_headers(send(node.address, "GET", "/echo", node.sign_in()))["remote-user"], "alice")
 
     def test_models_serves_a_key_at_a_newcomer(self):

@@ -142,9 +142,10 @@ class Cluster:
     load balancer or the test has to see a node draining."""
 
     def __init__(self, run, kith, names=("a", "b", "c"), upstream="http://127.0.0.1:9", origin=None,
-                 connectors=None, customize=None, prefix="", secrets=None, lan=None, secure=False, drain_delay="0s"):
+                 connectors=None, customize=None, prefix="", secrets=None, lan=None, secure=False, drain_delay="0s",
+                 level=None):
         self.run, self.kith, self.prefix, self.lan = run, kith, prefix, lan
-        self.upstream, self.drain_delay = upstream, drain_delay
+        self.upstream, self.drain_delay, self.level = upstream, drain_delay, level
         self.profile = front.certificate(run, f"{prefix}front", "localhost") if secure else None
         self.origin = origin or f"{'https' if secure else 'http'}://localhost:8080"
         self.customize = customize
@@ -190,6 +191,8 @@ class Cluster:
                 ],
             }],
         }
+        if self.level:
+            config["compatibility"] = self.level
         if self.drain_delay:
             config["http"]["drain"] = {"delay": self.drain_delay}
         if self.profile:

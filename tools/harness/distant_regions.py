@@ -44,7 +44,13 @@ class DistantRegions(contextlib.ExitStack):
             self.provider = ModelProvider(self.run.ports.next(), host=self.wan.address(CLIENT))
             stack.callback(self.provider.close)
             self.cluster = Cluster(
-                self.run, self._kith, EUROPE + self._far, upstream.url, customize=self._configure, lan=self.wan
+                self.run,
+                self._kith,
+                EUROPE + self._far,
+                upstream.url,
+                customize=self._configure,
+                lan=self.wan,
+                level="0.4",
             )
             stack.callback(self.cluster.kill)
             self.push(stack.pop_all())
@@ -66,7 +72,6 @@ class DistantRegions(contextlib.ExitStack):
         )
         self.disk(node).mkdir(exist_ok=True)
         config.update(
-            compatibility="0.4",
             node={"region": region},
             events={"cluster": {"name": "global"}},
             server={"master_key": MASTER_KEY},

@@ -13,6 +13,7 @@ from __future__ import annotations
 import contextlib
 import http.client
 import json
+import os
 import pathlib
 import re
 import secrets
@@ -26,9 +27,25 @@ from .mock_provider import WELL_KNOWN
 from .process import Failure, Run, run_tool, wait_until
 
 Json = dict[str, Any]
-APP_HOST = "wiki.localhost"
+APP_HOST, ASKING_HOST = "wiki.localhost", "shop.localhost"  # for --app and for --forward-auth
 CLIENT_SECRET = "the-secret-of-the-client-kith"
 MOST_NODES = 8  # newcomers on one machine take the ports after the first node's
+
+
+def run_command(*argv: Any, typed: str = "") -> str:
+    """A program with counters writes none here, or the training would take a command's start for frequent work."""
+    return str(run_tool(argv, typed, timeout=300, env={"LLVM_PROFILE_FILE": os.devnull}))
+
+
+class ForwardAuthBrowser(Browser):
+    """For ASKING_HOST it plays the proxy too, and shows Kith's verdict in place of the application's page."""
+
+    def _send(self, origin: str, parts: Any, method: str, target: str, body: Any, headers: Json) -> Any:
+        if parts.hostname == ASKING_HOST:
+            original = {"Method": method, "Proto": parts.scheme, "Host": parts.netloc, "Uri": target}
+            headers = headers | {f"X-Forwarded-{name}": value for name, value in original.items()}
+            target = "/.kith/auth"
+        return super()._send(origin, parts, method, target, body, headers)
 
 
 class JourneyNode:
@@ -58,7 +75,7 @@ class JourneyNode:
         return Api(self.admin_port, re.findall(r'master-key: "(.+?)"', (self.folder / "secrets.yaml").read_text())[0])
 
     def init(self, *flags: str) -> JourneyNode:
-        run_tool([self.kith, "init", self.folder, *flags], CLIENT_SECRET + "\n")
+        run_command(self.kith, "init", self.folder, *flags, typed=CLIENT_SECRET + "\n")
         text = self.config_file.read_text().replace("127.0.0.1:8080", f"127.0.0.1:{self.http_port}")
         self.config_file.write_text(text.replace("127.0.0.1:9900", f"127.0.0.1:{self.admin_port}"))
         return self
@@ -83,7 +100,7 @@ class JourneyNode:
         return self
 
     def command(self, *words: Any) -> str:
-        return str(run_tool([self.kith, *words, "-c", self.config_file], timeout=300))
+        return run_command(self.kith, *words, "-c", self.config_file)
 
     def is_up(self) -> bool:
         if not self.process.alive():
@@ -100,6 +117,9 @@ class JourneyNode:
         wait_until(self.is_up, timeout, self.process.tail)
         return self
 
+    def kill(self) -> None:
+        self.process.kill()
+
     def apply(self, rows: Json) -> list[str]:
         """Runs `kith admin apply`, and returns the values of the new API keys."""
         applied = self.command("admin", "apply", self.run.path(f"{self.name}-rows.json", json.dumps(rows)), "--yes")
@@ -107,12 +127,12 @@ class JourneyNode:
 
     def browser(self) -> Browser:
         """Its requests for Kith's own host and for the application's reach this node."""
-        made: Browser = Browser(self.origin).route(self.address).route(self.address, self.app_origin)
+        made: Browser = ForwardAuthBrowser(self.origin).route(self.address).route(self.address, self.app_origin)
         return made
 
     def invite(self, user: str = "alice") -> JourneyNode:
         """Adds one of Kith's own users, who chooses PASSWORD."""
-        invited = self.command("users", "invite", user, "--email", f"{user}@example.test")
+        invited = self.command("users", "invite", user, "--email", f"{user}@example.test", "--name", user.capitalize())
         with contextlib.closing(self.browser()) as browser:
             page = browser.submit(browser.open(invited.split()[-1]), password=PASSWORD, again=PASSWORD)
         if page.status != 200:
@@ -120,7 +140,7 @@ class JourneyNode:
         return self
 
     def sign_in(self, path: str = "/echo", user: str = "alice", host: str = APP_HOST) -> dict[str, str]:
-        """Host and Cookie for a proxied application, after a login. MockProvider has no form, and its own user."""
+        """Host and Cookie for an application, after a login. MockProvider has no form, and its own user."""
         origin = self.origin.replace("localhost", host)
         with contextlib.closing(self.browser().route(self.address, origin)) as browser:
             page = browser.open(origin + path)
@@ -129,6 +149,11 @@ class JourneyNode:
         if (page.status, page.url) != (200, origin + path):
             raise Failure(f"no page after the login at {self.name}: {page}\n{page.text[-400:]}")
         return {"Host": origin.partition("//")[2], "Cookie": browser.cookies.header(host, path)}
+
+    def subrequest(self, path: str) -> dict[str, str]:
+        """The headers with which NGINX asks /oauth2/auth about a request to ASKING_HOST, after a login."""
+        original = {"X-Original-URL": self.origin.replace("localhost", ASKING_HOST) + path, "X-Original-Method": "GET"}
+        return {"Cookie": self.sign_in(path, host=ASKING_HOST)["Cookie"], **original}
 
     def agent_token(self, user: str = "alice") -> str:
         """For the MCP gateway: an agent registers itself, and its user signs in and consents."""
@@ -150,7 +175,7 @@ class JourneyNode:
         """A node that has run `kith join` and is not started yet. The first one restarts this node."""
         address = [] if self.has_cluster else ["--address", f"127.0.0.1:{self.run.ports.next(2 * MOST_NODES)}"]
         node = JourneyNode(self.run, self.kith, name)
-        run_tool([self.kith, "join", node.folder], self.command("join-token", *address), timeout=300)
+        run_command(self.kith, "join", node.folder, "--no-start", typed=self.command("join-token", *address))
         shown = json.loads(node.command("config", "show", "-o", "json"))
         node.http_port = int(shown["http"]["address"].rpartition(":")[2])
         node.admin_port = self.admin_port + node.http_port - self.http_port
@@ -174,10 +199,11 @@ def protect(
     return node.add({"tls": {"public": tls}, "http": {"tls": "public"}}) if tls else node
 
 
-def company(run: Run, kith: pathlib.Path, upstream: str, *flags: str, name: str = "company") -> JourneyNode:
-    """APP_HOST behind the connector `staff`, whose users come by invite()."""
+def company(run: Run, kith: pathlib.Path, upstream: str = "", *flags: str, name: str = "company") -> JourneyNode:
+    """The connector `staff`, whose users come by invite(). With an upstream, APP_HOST is behind it."""
     node = JourneyNode(run, kith, name)
-    return node.init("--url", node.origin, "--provider", "own", "--app", f"{APP_HOST}={upstream}", *flags)
+    app = ["--app", f"{APP_HOST}={upstream}"] if upstream else []
+    return node.init("--url", node.origin, "--provider", "own", *app, *flags)
 
 
 def models(run: Run, kith: pathlib.Path, name: str = "models") -> JourneyNode:

@@ -2,12 +2,13 @@
 
 import functools
 import json
+import pathlib
 
 from .process import run_tool
 from .testing import program
 
 
 @functools.cache
-def newest_level() -> str:
-    schema = json.loads(run_tool([program(), "config", "schema"]))
+def newest_level(kith: pathlib.Path | None = None) -> str:
+    schema = json.loads(run_tool([kith or program(), "config", "schema"]))
     return str(schema["properties"]["compatibility"]["anyOf"][0]["enum"][-1])

@@ -6,6 +6,7 @@ import json
 from typing import Any, Optional, Sequence
 
 from .cluster import Node
+from .journey_files import JourneyNode
 from .mcp_server import LEGACY, META, MODERN, Json
 
 AUDIENCE = "https://gateway.example.test/mcp"
@@ -74,13 +75,13 @@ class Reply:
 class Client:
     """Its requests go to the nodes in turn."""
 
-    def __init__(self, nodes: Sequence[Node], token: Optional[str], version: str = LEGACY):
+    def __init__(self, nodes: Sequence[Node | JourneyNode], token: Optional[str], version: str = LEGACY):
         self.token, self.version, self.session = token, version, ""
         self.path = "/mcp"
         self.ids = itertools.count(1)
         self.at(*nodes)
 
-    def at(self, *nodes: Node) -> "Client":
+    def at(self, *nodes: Node | JourneyNode) -> "Client":
         self._nodes = itertools.cycle(nodes)
         return self
 
