@@ -3,7 +3,8 @@
 The kernel maps 64 KiB or more around each page of code that runs. With those functions spread among the others,
 nearly all of the program would be resident in an idle node. So the list has three parts: what an idle node
 runs, what the rest of the training runs, and between them what each request runs, on as few pages as can be.
-The counts of an idle node are idle.profraw, beside PROFILE (training.py).
+What only an idle node with a database runs comes before them all. The counts of the idle nodes are beside PROFILE
+(training.py).
 """
 
 import pathlib
@@ -38,15 +39,19 @@ def calls_in(profile: pathlib.Path) -> dict[str, int]:
 
 
 def main(profile: str, program: str, order_file: str) -> None:
-    trained, idle = calls_in(pathlib.Path(profile)), calls_in(pathlib.Path(profile).with_name("idle.profraw"))
+    path = pathlib.Path(profile)
+    trained = calls_in(path)
+    idle, with_database = (calls_in(path.with_name(f"idle-{name}.profraw")) for name in ("protect", "models"))
     ranked = []
     for symbol in set(output_of("llvm-nm-19", "--defined-only", "--just-symbol-name", program).split()):
         name = plain_name(symbol)
         is_busy = trained.get(name, 0) >= BUSY_CALLS
         if name in idle or UNCOUNTED.search(symbol):
             ranked.append((1 if is_busy else 0, symbol))
+        elif name in with_database:
+            ranked.append((2 if is_busy else -1, symbol))
         elif name in trained:
-            ranked.append((2 if is_busy else 3, symbol))
+            ranked.append((3 if is_busy else 4, symbol))
     text = "".join(f"{symbol}\n" for _, symbol in sorted(ranked))
     order = pathlib.Path(order_file)
     if order.read_text() != text:  # or it would be linked again

@@ -1,8 +1,8 @@
 """python3 -m package.training PROGRAM: the workload from which the packages' program gets its profile.
 
-It is what a cluster mostly does, against the mocks of the tests. Code that it misses is optimized less, so each kind of
-request that comes in numbers belongs here. Only the proportions count, so an unoptimized program will do. It shares no
-input with the benchmarks.
+It is what the nodes of the five journeys mostly do, against the mocks of the tests. Code that it misses is optimized
+less, so each kind of request that comes in numbers belongs here. Only the proportions count, so an unoptimized program
+will do. It shares the files of `kith init` with the benchmarks, but no request.
 """
 
 import json
@@ -13,14 +13,15 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from harness import ldap, mcp, oidc, process, resp, saml
+from harness import front, journey_files, ldap, mcp, oidc, process, resp, saml
 from harness.admin import Api
-from harness.browser import Browser
-from harness.cluster import PASSWORD, Cluster, Node, new_psk
+from harness.cluster import PASSWORD, Cluster, Node, local_users, new_psk
+from harness.journey_files import ASKING_HOST, JourneyNode
+from harness.levels import newest_level
 from harness.mcp_server import LEGACY, MODERN, McpServer, text_result
-from harness.model_gateway import CHAT, CLAUDE, GEMINI, OPENAI, PATHS, simple_request, start_gateway
+from harness.model_gateway import CHAT, CLAUDE, GEMINI, OPENAI, PATHS, simple_request
 from harness.model_provider import Answer, ModelProvider
-from harness.mock_provider import WELL_KNOWN, MockProvider, Realm
+from harness.mock_provider import WELL_KNOWN, MockProvider
 from harness.upstream import Upstream
 
 Json = dict[str, Any]
@@ -39,7 +40,8 @@ result["allowed"] if {
     contains(input.request.oauth.scope, "tickets")
 }
 """
-HOOK = 'function mailbox(api, req) return {["X-Mailbox"] = string.lower(api.session.get("local.email"))} end'
+CLAIMS: Json = {"email": "bob@example.test", "email_verified": True, "name": "Bob", "groups": ["support", "sweden"]}
+HOOK = 'function mailbox(api, req) return {["X-Mailbox"] = string.lower(api.session.get("oidc.email"))} end'
 PROSE = 'The customer wrote: "The parcel has not arrived."\nIt left the depot in Malmö on Monday, and is due today. '
 CODE = 'def total(items):\n\t"""Of the prices, in cents."""\n\treturn sum(item["price"] for item in items)\n\n'
 
@@ -47,7 +49,8 @@ CODE = 'def total(items):\n\t"""Of the prices, in cents."""\n\treturn sum(item["
 def load(run: process.Run, count: int, url: str, headers: Json, body: str | None = None, *options: str) -> None:
     """All requests have to succeed, or the profile would be that of refusals."""
     command = ["h2load", "-n", str(count), *(options or ("--h1", "-c8"))]
-    command += [word for name, value in headers.items() for word in ("-H", f"{name}: {value}")]
+    for name, value in headers.items():
+        command += ["-H", f"{':authority' if name == 'Host' else name}: {value}"]
     if body is not None:
         command += ["-d", str(run.path("body", body))]
     told = process.run_tool([*command, url], timeout=600)
@@ -56,80 +59,82 @@ def load(run: process.Run, count: int, url: str, headers: Json, body: str | None
 
 
 def stop(nodes: list[Any]) -> None:
-    """A program writes its counts when it exits."""
+    """A program writes its counts when it exits, and so none from before the restart by which it grows."""
     for node in nodes:
         if node.process.stop() != 0:
             raise process.Failure(f"a node did not stop cleanly\n{node.process.tail()}")
 
 
 def train_proxy(run: process.Run, kith: pathlib.Path, secure: bool) -> None:
-    upstream = Upstream(run.ports.next())
-    cluster = Cluster(run, kith, "ab", upstream.url, prefix=f"proxy{secure:d}-", secure=secure).start()
-    for user in ("alice", "bob") * 50:
-        browser = Browser(cluster.origin).route(cluster.a.address)
-        browser.login("/echo", user, PASSWORD)
-    headers = {**BROWSER, "Cookie": browser.cookies.header("localhost", "/")}
-    origin = f"{'https' if secure else 'http'}://localhost:{cluster.b.http_port}"
+    """Protect: a single node behind a proxy, or two that serve HTTPS."""
+    upstream, idp = Upstream(run.ports.next()), MockProvider(run.ports.next())
+    realm, tls = idp.realm("staff"), front.certificate(run, "front", "localhost") if secure else None
+    realm.claims = CLAIMS
+    first = journey_files.protect(run, kith, realm.url, upstream.url, name=f"proxy{secure:d}", tls=tls)
+    anybody = {"location": "/", "authentication": {"allowUnauthenticated": True}, "authorization": {"allowAll": True}}
+    first.add({"apps": [{"host": "www.localhost", "upstream": upstream.url, "policies": [anybody]}]}).start()
+    nodes = journey_files.grow(first, 2) if secure else [first]
+    for realm.user in ("alice", "bob") * 50:
+        headers = BROWSER | first.sign_in()
+    origin = f"{'https' if secure else 'http'}://localhost:{nodes[-1].http_port}"
     load(run, 10_000, f"{origin}/echo/orders?page=2", headers)
-    load(run, 1000, f"{origin}/public/echo", BROWSER)
+    load(run, 1000, f"{origin}/echo", {**BROWSER, "Host": "www.localhost"})
     load(run, 1000, f"{origin}/upload", headers, PROSE * 10)
     load(run, 300, f"{origin}/download?n=200000", headers)
     for _ in range(5):
         load(run, 200, f"{origin}/echo", headers, None, "--h1", "-c200")
     if secure:
         load(run, 5000, f"{origin}/echo/orders?page=2", headers, None, "-c4", "-m4")
-    stop(cluster.nodes)
-    upstream.close()
-
-
-def train_edge(run: process.Run, kith: pathlib.Path) -> None:
-    """Forward auth, bearer tokens and hooks."""
-    upstream, idp = Upstream(run.ports.next()), MockProvider(run.ports.next())
-    realm = idp.realm("staff")
-
-    def customize(config: Json, _: Node) -> None:
-        config["http"]["trustedProxies"] = ["127.0.0.1"]
-        config["connectors"].append(realm.connector("staff", "http://localhost:8080", bearerTokens={"enabled": True}))
-        app = config["apps"][0]
-        same = {"headers": app["headers"], "policies": app["policies"]}
-        hook = {"name": "X-Mailbox", "createHeaderSE": {"funcName": "mailbox", "code": HOOK}}
-        by_token = {**app["policies"][-1], "authentication": {"idps": ["staff"]}}
-        config["apps"] += [
-            {**same, "name": "shop", "type": "forwardAuth", "routePatterns": ["shop.test"]},
-            {**app, "name": "mail", "routePatterns": ["/echo/mail"], "headers": [hook]},
-            {**app, "name": "api", "routePatterns": ["/echo/api"], "headers": [], "policies": [by_token]},
-        ]
-
-    cluster = Cluster(run, kith, "a", upstream.url, customize=customize, prefix="edge-").start()
-    browser = Browser(cluster.origin).route(cluster.a.address)
-    browser.login("/echo", "bob", PASSWORD)
-    headers = {**BROWSER, "Cookie": browser.cookies.header("localhost", "/")}
-    original = {"X-Original-URL": "http://shop.test/orders?page=2", "X-Original-Method": "GET"}
-    origin = f"http://localhost:{cluster.a.http_port}"
-    load(run, 10_000, f"{origin}/oauth2/auth", {**headers, **original})
-    load(run, 5000, f"{origin}/echo/mail", headers)
-    load(run, 5000, f"{origin}/echo/api", {"Authorization": f"Bearer {realm.token()}"})
-    stop(cluster.nodes)
+    stop(nodes)
     upstream.close()
     idp.close()
 
 
-def train_federation(run: process.Run, kith: pathlib.Path) -> None:
-    key, port, service = saml.KeyPair(run, "saml"), run.ports.next(), f"cn=mail,{ldap.BASE}"
+def train_edge(run: process.Run, kith: pathlib.Path) -> None:
+    """Protect, with forward auth, bearer tokens and hooks."""
+    upstream, idp = Upstream(run.ports.next()), MockProvider(run.ports.next())
+    realm = idp.realm("staff")
+    realm.claims = CLAIMS
+    node = journey_files.protect(run, kith, realm.url, upstream.url, "--forward-auth", ASKING_HOST, name="edge")
+    hook = {"name": "X-Mailbox", "createHeaderSE": {"funcName": "mailbox", "code": HOOK}}
+    mail = {"host": "mail.localhost", "upstream": upstream.url, "allow": {"groups": ["support"]}, "headers": [hook]}
+    node.add({"apps": [mail]}).edit("oauthClientID", "bearerTokens: { enabled: true }, oauthClientID").start()
+    load(run, 5000, f"{node.origin}/oauth2/auth", BROWSER | node.subrequest("/orders"))
+    load(run, 5000, f"{node.origin}/echo/mail", BROWSER | node.sign_in(host="mail.localhost"))
+    bearer = {"Host": journey_files.APP_HOST, "Authorization": f"Bearer {realm.token(**CLAIMS)}"}
+    load(run, 5000, f"{node.origin}/echo/api", bearer)
+    stop([node])
+    upstream.close()
+    idp.close()
 
-    def customize(config: Json, node: Node) -> None:
-        signature = {"certificateFile": str(key.file), "privateKeyFile": str(key.key_file)}
-        config["samlProvider"] = {"issuer": f"http://127.0.0.1:{node.http_port}", "signature": signature}
-        app = {"name": "hr", "type": "saml", "audience": "urn:hr", "consumerServiceURLs": "https://hr.test/saml"}
-        config["apps"] = [{**app, "authentication": {"idps": ["local"]}, "claimsMapping": {"email": "local.email"}}]
-        config["ldapProvider"] = {"uri": f"ldap://127.0.0.1:{port}", "baseDN": ldap.BASE, "connector": "local"}
-        config["ldapProvider"]["serviceAccounts"] = [{"dn": service, "password": PASSWORD}]
 
-    cluster = Cluster(run, kith, "a", customize=customize, prefix="federation-").start()
-    browser = Browser(f"http://127.0.0.1:{cluster.a.http_port}")
-    url = saml.redirect_url(f"{browser.origin}/saml/sso", saml.message("AuthnRequest", "urn:hr"), "/payslips")
+def train_company(run: process.Run, kith: pathlib.Path) -> None:
+    """Kith's own users reach applications by the proxy, forward auth and SAML."""
+    key, upstream = saml.KeyPair(run, "saml"), Upstream(run.ports.next())
+    node = journey_files.company(run, kith, upstream.url, "--forward-auth", ASKING_HOST)
+    signature = {"certificateFile": str(key.file), "privateKeyFile": str(key.key_file)}
+    app = {"name": "hr", "type": "saml", "audience": "urn:hr", "consumerServiceURLs": "https://hr.test/saml"}
+    node.add({"samlProvider": {"issuer": node.origin, "signature": signature}})
+    node.add({"apps": [{**app, "authentication": {"idps": ["staff"]}, "claimsMapping": {"email": "staff.email"}}]})
+    node.start().invite("alice").invite("bob")
+    load(run, 3000, f"{node.origin}/echo/orders?page=2", BROWSER | node.sign_in())
+    load(run, 5000, f"{node.origin}/oauth2/auth", BROWSER | node.subrequest("/orders"))
+    upstream.close()
+    browser = node.browser()
+    url = saml.redirect_url(f"{node.origin}/saml/sso", saml.message("AuthnRequest", "urn:hr"), "/payslips")
     browser.login(url, "bob", PASSWORD)
-    load(run, 2000, url, {**BROWSER, "Cookie": browser.cookies.header("127.0.0.1", "/")})
+    load(run, 2000, url, {**BROWSER, "Cookie": browser.cookies.header("localhost", "/")})
+    stop([node])
+
+
+def train_ldap(run: process.Run, kith: pathlib.Path) -> None:
+    """With users from the file, since each bind of an invited user takes a whole scrypt."""
+    port, service = run.ports.next(), f"cn=mail,{ldap.BASE}"
+    connector = {"name": "local", "type": "local", "enabled": True, "loginPath": "/local"}
+    directory = {"uri": f"ldap://127.0.0.1:{port}", "baseDN": ldap.BASE, "connector": "local"}
+    node = journey_files.company(run, kith, name="ldap")
+    node.add({"connectors": [{**connector, "users": local_users(["alice", "bob"])}]})
+    node.add({"ldapProvider": {**directory, "serviceAccounts": [{"dn": service, "password": PASSWORD}]}}).start()
     client = ldap.Client(port)
     for user in ("alice", "bob") * 2500:
         client.bind(service, PASSWORD)
@@ -137,7 +142,7 @@ def train_federation(run: process.Run, kith: pathlib.Path) -> None:
         if not found or client.bind(next(iter(found)), PASSWORD) != 0:
             raise process.Failure(f"{user} cannot log in over LDAP")
     client.close()
-    stop(cluster.nodes)
+    stop([node])
 
 
 def train_cache(run: process.Run, kith: pathlib.Path) -> None:
@@ -151,7 +156,13 @@ def train_cache(run: process.Run, kith: pathlib.Path) -> None:
         config["clusters"][0]["journal"] = {"directory": str(folder), "keys": {"current": "<journal-key>"}}
 
     cluster = Cluster(
-        run, kith, "abc", customize=customize, prefix="cache-", secrets={"journal-key": new_psk()}
+        run,
+        kith,
+        "abc",
+        customize=customize,
+        prefix="cache-",
+        secrets={"journal-key": new_psk()},
+        level=newest_level(kith),
     ).start()
     stop([cluster.c])
     with resp.Client(("127.0.0.1", ports["a"])) as client:
@@ -169,7 +180,9 @@ def train_provider(run: process.Run, kith: pathlib.Path) -> None:
     grants = {"grantTypes": ["client_credentials", "authorization_code", "refresh_token"]}
     signed = {"type": "jwt", "signingAlgorithm": "ES256"}
     apps = [oidc.client_app("opaque", **grants), oidc.client_app("jwt", accessToken=signed, **grants)]
-    provider = oidc.Provider(run, kith, "cluster", apps, balanced=False).start()
+    provider = oidc.Provider(run, kith, "cluster", apps, balanced=False)
+    provider.cluster.level = newest_level(kith)
+    provider.start()
     for name in ("opaque", "jwt"):
         client, browser = oidc.RelyingParty(provider, name), provider.browser()
         for _ in range(100):
@@ -182,8 +195,7 @@ def train_provider(run: process.Run, kith: pathlib.Path) -> None:
     stop(provider.nodes)
 
 
-def call_tool(run: process.Run, node: Node, realm: Realm, version: str, tool: str) -> None:
-    token = realm.token(aud=mcp.AUDIENCE, scope="openid tickets", team="support", client_id="assistant")
+def call_tool(run: process.Run, node: JourneyNode, token: str, version: str, tool: str) -> None:
     client = mcp.Client([node], token, version).initialize()
     arguments = {"query": "late parcels", "open": True, "page": 1}
     if client.text(tool, **arguments) != PROSE * 8:  # a refusal has the status 200 too
@@ -193,6 +205,7 @@ def call_tool(run: process.Run, node: Node, realm: Realm, version: str, tool: st
 
 
 def train_mcp(run: process.Run, kith: pathlib.Path) -> None:
+    """Tools: as `kith init` writes it, and with another provider's tokens and policies."""
     idp, server = MockProvider(run.ports.next()), McpServer(run.ports.next())
     realm = idp.realm("staff")
     realm.replies["token"] = lambda _: (
@@ -204,22 +217,21 @@ def train_mcp(run: process.Run, kith: pathlib.Path) -> None:
     rules = [
         {"tools": ["search"], "scopes": ["tickets"], "rules": [{"and": [{"equals": ["{{ token.team }}", "support"]}]}]}
     ]
-    exchange = {"idp": "staff", "audience": "urn:tickets", "tools": [{"name": "search", "scopes": ["tickets"]}]}
-
-    def customize(config: Json, _: Node) -> None:
-        config["connectors"].append(realm.connector("staff", "http://localhost:8080"))
-        config["mcpProvider"] = mcp.provider_block(realm.url + WELL_KNOWN)
-        outbound = {"type": "tokenExchange", "tokenExchange": exchange}
-        config["apps"] = [
-            mcp.proxy_app("rego", server.url, {"opa": {"name": "tickets", "rego": POLICY}}, outbound),
-            mcp.proxy_app("rules", server.url, {"policies": rules}),
-        ]
-
-    cluster = Cluster(run, kith, "a", customize=customize, prefix="mcp-").start()
+    exchange = {"idp": "oidc", "audience": "urn:tickets", "tools": [{"name": "search", "scopes": ["tickets"]}]}
+    outbound = {"type": "tokenExchange", "tokenExchange": exchange}
+    apps = [
+        mcp.proxy_app("rego", server.url, {"opa": {"name": "tickets", "rego": POLICY}}, outbound),
+        mcp.proxy_app("rules", server.url, {"policies": rules}),
+    ]
+    plain = journey_files.tools(run, kith, server.url).start().invite()
+    strict = journey_files.tools(run, kith, server.url, *journey_files.provider_flags(realm.url), name="policies")
+    strict.add({"mcpProvider": mcp.provider_block(realm.url + WELL_KNOWN), "apps": apps}).start()
     for version in (LEGACY, MODERN):
+        call_tool(run, plain, plain.agent_token(), version, "ledger_search")
         for tool in ("rego_search", "rules_search"):
-            call_tool(run, cluster.a, realm, version, tool)
-    stop(cluster.nodes)
+            token = realm.token(aud=mcp.AUDIENCE, scope="openid tickets", team="support", client_id="assistant")
+            call_tool(run, strict, token, version, tool)
+    stop([plain, strict])
     server.close()
     idp.close()
 
@@ -253,32 +265,42 @@ def train_reports(admin: Api, call: Callable[[str, str], None]) -> None:
             admin.get(f"/usage/{report}")
 
 
-def train_llm(run: process.Run, kith: pathlib.Path) -> None:
-    mock = ModelProvider(run.ports.next())
-    mock.default = lambda _: Answer(text=PROSE * 3)
+def start_models(node: JourneyNode, mock: ModelProvider) -> list[str]:
+    """Returns a key, and one whose calls pass a guardrail."""
     types = {"openai": "openai", "vllm": "vllm", "claude": "anthropic", "google": "gemini"}
     providers = {name: mock.config(kind) for name, kind in types.items()}
     providers["openai"]["models"] = ["gpt-5"]  # so that a call can name it without its provider
-    nodes = start_gateway(run, kith, "xyz", {"providers": providers})
-    admin = nodes[0].api
+    node.start().apply(
+        {"providers": providers, "budgets": {"/name:each/monthly": {"amount": 10**5, "per_key": True}}}
+    )
+    admin = node.api
     admin.call("PUT", "/model-pricing/gpt-5", {"input_per_mtok": 1, "output_per_mtok": 8})
     admin.call("PUT", "/budgets/monthly", {"amount": 10**6})
     admin.call("PUT", "/guardrails/pii", {"type": "pii_redact", "user_path": "/careful", "config": {}})
     limits = {"requests_per_minute": 10**6, "tokens_per_minute": 10**10}
-    keys = [
+    return [
         admin.call("POST", "/auth-keys", {"name": path, "user_path": path, "rate_limits": limits})["value"]
         for path in ("/team", "/careful")
     ]
+
+
+def train_llm(run: process.Run, kith: pathlib.Path) -> None:
+    """Models: a single node, which then grows to three."""
+    mock = ModelProvider(run.ports.next())
+    mock.default = lambda _: Answer(text=PROSE * 3)
+    node = journey_files.models(run, kith)
+    keys = start_models(node, mock)
 
     def call(count: int, dialect: str, body: Json, key: str = keys[0]) -> None:
         headers = {"Authorization": f"Bearer {key}", "Content-Type": "application/json"}
         if dialect == "messages":
             headers["anthropic-version"] = "2023-06-01"
-        load(
-            run, count, f"http://127.0.0.1:{admin.port}{PATHS[dialect]}", headers, json.dumps(body, ensure_ascii=False)
-        )
+        load(run, count, node.origin + PATHS[dialect], headers, json.dumps(body, ensure_ascii=False))
         mock.requests.clear()
 
+    call(3000, "chat", simple_request("chat", OPENAI, PROSE * 6, max_tokens=300))
+    stop([node])
+    nodes = journey_files.grow(node.start())
     for model in (OPENAI, CHAT, "gpt-5"):
         call(3000, "chat", simple_request("chat", model, PROSE * 6, max_tokens=300))
     for dialect in PATHS:
@@ -295,22 +317,26 @@ def train_llm(run: process.Run, kith: pathlib.Path) -> None:
         for model in (OPENAI, CHAT, CLAUDE):
             call(24, dialect, simple_request(dialect, model, PROSE * 6, stream=True))
     mock.default = lambda _: Answer(text=PROSE)
-    train_reports(admin, lambda key, user: call(8, "chat", simple_request("chat", OPENAI, PROSE, user=user), key))
+    train_reports(node.api, lambda key, user: call(8, "chat", simple_request("chat", OPENAI, PROSE, user=user), key))
     stop(nodes)
     mock.close()
 
 
-def count_idle_node(run: process.Run, kith: pathlib.Path) -> None:
-    """For order.py: a node that starts, is set up by its operator and waits."""
-    mock = ModelProvider(run.ports.next())
-    config = {"providers": {"openai": mock.config("openai", models=["gpt-5"])}}
-    nodes = start_gateway(run, kith, "i", config, LLVM_PROFILE_FILE=str(kith.with_name("idle.profraw")))
-    nodes[0].api.call("POST", "/auth-keys", {"name": "first", "user_path": "/team"})
-    for budget in ("monthly", "%2Fteam/daily"):
-        nodes[0].api.call("PUT", f"/budgets/{budget}", {"amount": 100})
-    time.sleep(3)  # for its timers
-    stop(nodes)
+def count_idle_nodes(run: process.Run, kith: pathlib.Path) -> None:
+    """For order.py: nodes that start, are set up by their operator and wait."""
+    mock, idp = ModelProvider(run.ports.next()), MockProvider(run.ports.next())
+    upstream = f"http://127.0.0.1:{run.ports.next()}"
+    protect = journey_files.protect(run, kith, idp.realm("staff").url, upstream, name="idle-protect")
+    models = journey_files.models(run, kith, "idle-models")
+    for node in (protect, models):
+        node.process.env = {"LLVM_PROFILE_FILE": str(kith.with_name(f"{node.name}.profraw"))}
+        node.start()
+    rows = {"auth-keys": {"first": {"user_path": "/team"}}, "budgets": {"/team/monthly": {"amount": 100}}}
+    models.apply({"providers": {"openai": mock.config("openai", models=["gpt-5"])}, **rows})
+    time.sleep(3)  # for their timers
+    stop([protect, models])
     mock.close()
+    idp.close()
 
 
 def main() -> int:
@@ -321,12 +347,13 @@ def main() -> int:
             train_proxy(run, kith, secure=False)
             train_proxy(run, kith, secure=True)
             train_edge(run, kith)
-            train_federation(run, kith)
+            train_company(run, kith)
+            train_ldap(run, kith)
             train_cache(run, kith)
             train_provider(run, kith)
             train_mcp(run, kith)
             train_llm(run, kith)
-            count_idle_node(run, kith)
+            count_idle_nodes(run, kith)
         except process.Failure as problem:
             print(f"the training failed: {problem}\n{run.tails()}", file=sys.stderr)
             return 1
