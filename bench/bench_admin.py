@@ -5,7 +5,7 @@ sync to disk on the first.
 
 Details:
 
-There is no peer: the goals are absolute.
+The nodes are those of the journeys Models and Grow. There is no peer: the goals are absolute.
 
 - write: from sending `POST /auth-keys` to one node until the other two have returned the key.
 - join: from starting a node with an empty database until it is ready, which it is only with every key.
@@ -19,7 +19,8 @@ import pathlib
 import time
 from typing import Any
 
-from harness.admin import API, MASTER_KEY, EnvironmentNode, exported_key, start_nodes, wait_for_cluster
+from harness.admin import API, exported_key
+from harness.journey_files import JourneyNode, grow, models, wait_for_members
 from harness.process import Failure, wait_until
 
 IMPORT_PART = 25_000
@@ -37,13 +38,13 @@ def row(name: str, unit: str, ours: float, limit: float | None) -> dict[str, Any
     return {"name": name, "unit": unit, "ours": round(ours, 3), "better": "lower", "limit": limit, **no_peer}
 
 
-def fill(node: EnvironmentNode, first: int, end: int) -> None:
+def fill(node: JourneyNode, first: int, end: int) -> None:
     for start in range(first, end, IMPORT_PART):
         numbers = range(start, min(start + IMPORT_PART, end))
         node.api.call("POST", "/import", b"".join(exported_key(number) for number in numbers))
 
 
-def wait_saved(nodes: list[EnvironmentNode]) -> None:
+def wait_saved(nodes: list[JourneyNode]) -> None:
     def is_settled() -> bool:
         states = [node.api.get("/storage") for node in nodes]
         return all(state["unsaved_rows"] == 0 and state["kinds"] == states[0]["kinds"] for state in states)
@@ -51,12 +52,13 @@ def wait_saved(nodes: list[EnvironmentNode]) -> None:
     wait_until(is_settled, 300, "all nodes have saved the same rows", every=0.1)
 
 
-def write_latencies_ms(nodes: list[EnvironmentNode], count: int) -> list[float]:
+def write_latencies_ms(nodes: list[JourneyNode], count: int) -> list[float]:
     connections = [http.client.HTTPConnection("127.0.0.1", node.api.port, timeout=30) for node in nodes]
+    headers = {"X-API-Key": str(nodes[0].api.key)}
 
     def send(at: int, method: str, path: str, body: str | None = None) -> tuple[int, bytes]:
         connection = connections[at % len(nodes)]
-        connection.request(method, API + path, body and body.encode(), {"X-API-Key": MASTER_KEY})
+        connection.request(method, API + path, body and body.encode(), headers)
         response = connection.getresponse()
         return response.status, response.read()
 
@@ -76,10 +78,10 @@ def write_latencies_ms(nodes: list[EnvironmentNode], count: int) -> list[float]:
     return sorted(latencies)
 
 
-def join(bench: Any, nodes: list[EnvironmentNode], keys: int) -> tuple[EnvironmentNode, float]:
-    joiner = EnvironmentNode(bench.run, bench.program("kith"), f"joiner-{keys}", nodes[0])
+def join(bench: Any, nodes: list[JourneyNode], keys: int) -> tuple[JourneyNode, float]:
+    joiner = nodes[0].newcomer(f"joiner-{keys}")
     began = time.perf_counter()
-    joiner.start(ready=False).wait_ready(600)
+    joiner.start(600)
     seconds = time.perf_counter() - began
     if joiner.api.digests() != nodes[0].api.digests():
         raise Failure("a node was ready without every key")
@@ -91,17 +93,17 @@ def join(bench: Any, nodes: list[EnvironmentNode], keys: int) -> tuple[Environme
 
 def measure(bench: Any) -> list[dict[str, Any]]:
     sizes = [10_000, 20_000] if bench.small else [100_000, 300_000, 1_000_000]
-    nodes = start_nodes(bench.run, bench.program("kith"), "ab")
+    nodes = grow(models(bench.run, bench.program("kith")).start(), 2)
     empty_bytes = nodes[1].process.resident_bytes()
     fill(nodes[0], 0, sizes[0])
     wait_saved(nodes)
 
     joiner, first_join = join(bench, nodes, sizes[0])
     memory = joiner.process.resident_bytes() - empty_bytes
-    wait_for_cluster(nodes + [joiner])
+    wait_for_members(nodes + [joiner])
     latencies = write_latencies_ms(nodes + [joiner], 200 if bench.small else 2000)
     bench.say(f"writes: median {latencies[len(latencies) // 2]:.2f} ms")
-    database = pathlib.Path(bench.run.dir, joiner.api.get("/storage")["path"])
+    database = pathlib.Path(joiner.folder, joiner.api.get("/storage")["path"])
     joiner.process.stop()
     disk = database.stat().st_size
 

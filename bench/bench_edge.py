@@ -1,11 +1,12 @@
 """Edge: CPU per request for forward auth, proxying and bearer tokens, compared with oauth2-proxy
 
 Kith and oauth2-proxy each have one core. Both check a session, authorize, set identity headers and log. Kith keeps
-sessions in its cluster, and oauth2-proxy in its cookie. All bearer requests carry the same JWT, and their peer is
+sessions in its memory, and oauth2-proxy in its cookie. All bearer requests carry the same JWT, and their peer is
 Kith's own request with a cookie.
 
 Details:
 
+Kith has the file of the journey Protect, with `--forward-auth` and with `bearerTokens` turned on.
 The upstream, the identity provider (npm oidc-provider) and wrk share the other core. The cookie is oauth2-proxy's
 default store. There are 64 keep-alive connections. Figures are medians of the rounds, and CPU is the scheduler's
 account of all threads.
@@ -25,15 +26,15 @@ from typing import Any
 from unittest import SkipTest
 
 from bench_gateway import Load
-from gateway_proxies import PROXY_CORE, SECRET, Proxy, Stage
+from gateway_proxies import SECRET, Proxy, Stage
 from harness import peers
 from harness.browser import Browser
-from harness.cluster import PASSWORD, Cluster
+from harness.cluster import PASSWORD
+from harness.journey_files import ASKING_HOST
 from harness.policies import send
 from harness.process import Failure
 
 OAUTH2_PROXY = "oauth2-proxy=7.15.1"
-SUBREQUEST = {"X-Original-URL": "http://wiki.test/page", "X-Original-Method": "GET"}
 TITLES = {
     "forward_auth_cpu_us": "CPU per forward-auth request",
     "proxied_cpu_us": "CPU per proxied request",
@@ -45,11 +46,8 @@ class Asked(Proxy):
     """One kind of request to one program, and the status that it has to get."""
 
     def __init__(self, proxy: Proxy, path: str, status: int, fields: dict[str, str]) -> None:
-        super().__init__(proxy.name, proxy.processes, proxy.plain)
-        self.path, self.status, self.fields = path, status, fields
-
-    def headers(self) -> list[str]:
-        return [f"{name}: {value}" for name, value in self.fields.items()]
+        super().__init__(proxy.name, proxy.processes, proxy.plain, fields=fields)
+        self.path, self.status = path, status
 
     def cpu_us(self, seconds: int) -> float:
         """wrk takes a redirect to the login for a success, so the status is checked after each turn."""
@@ -65,42 +63,14 @@ class Edge(Stage):
 
     def __init__(self, bench: Any) -> None:
         self.bench, self.run, self.files = bench, bench.run, 2000
-        self.origin_port, self.idp_port, kith, peer = (self.run.ports.next() for _ in range(4))
+        self.origin_port, self.idp_port, peer = (self.run.ports.next() for _ in range(3))
         self.issuer = f"http://127.0.0.1:{self.idp_port}"
         self._start_origin()
-        self._start_idp({"kith": kith, "oauth2-proxy": peer})
-        self.kith, self.peer = self._start_one_node(kith), self._start_oauth2_proxy(peer)
-
-    def _start_one_node(self, port: int) -> Proxy:
-        connector = {
-            "name": "corp",
-            "type": "oidc",
-            "oauthClientID": "kith",
-            "oauthClientSecret": SECRET,
-            "oidcWellKnownURL": f"{self.issuer}/.well-known/openid-configuration",
-            "oauthLoginRedirect": {"urls": [f"http://localhost:{port}/oidc/callback"]},
-            "bearerTokens": {"enabled": True},
-        }
-
-        def customize(config: dict, _: Any) -> None:
-            config["http"]["trustedProxies"] = ["127.0.0.1"]
-            app = config["apps"][0]
-            same = {"headers": app["headers"], "policies": app["policies"]}
-            config["apps"].append({"name": "wiki", "type": "forwardAuth", "routePatterns": ["wiki.test"], **same})
-
-        node = Cluster(
-            self.run,
-            self.bench.program("kith"),
-            names=("kith",),
-            connectors=[connector],
-            upstream=f"http://127.0.0.1:{self.origin_port}",
-            origin=f"http://localhost:{port}",
-            customize=customize,
-        ).nodes[0]
-        node.http_port = port
-        node.process.argv[:0] = ["taskset", "-c", str(PROXY_CORE)]
-        node.start()
-        return Proxy("kith", [node.process], port, cookie=self._log_in(port))
+        node = self._protect("--forward-auth", ASKING_HOST)
+        self._start_idp({"kith": [node.origin], "oauth2-proxy": [f"http://localhost:{peer}"]})
+        node.edit("oauthClientID", "bearerTokens: { enabled: true }, oauthClientID").start()
+        self.kith = Proxy("kith", [node.process], node.http_port, fields=node.sign_in("/page"))
+        self.subrequest, self.peer = node.subrequest("/page"), self._start_oauth2_proxy(peer)
 
     def _start_oauth2_proxy(self, port: int) -> Proxy:
         try:
@@ -153,11 +123,11 @@ def measure(bench: Any) -> list[dict]:
     stage = Edge(bench)
     kith, peer = stage.kith, stage.peer
     requests = {
-        "forward_auth": Asked(kith, "/oauth2/auth", 202, {"Cookie": kith.cookie, **SUBREQUEST}),
-        "peer_forward_auth": Asked(peer, "/oidc/auth", 202, {"Cookie": peer.cookie, **SUBREQUEST}),
-        "proxied": Asked(kith, "/page", 200, {"Cookie": kith.cookie}),
-        "peer_proxied": Asked(peer, "/page", 200, {"Cookie": peer.cookie}),
-        "bearer": Asked(kith, "/page", 200, {"Authorization": f"Bearer {stage.token()}"}),
+        "forward_auth": Asked(kith, "/oauth2/auth", 202, stage.subrequest),
+        "peer_forward_auth": Asked(peer, "/oidc/auth", 202, stage.subrequest | peer.fields),
+        "proxied": Asked(kith, "/page", 200, kith.fields),
+        "peer_proxied": Asked(peer, "/page", 200, peer.fields),
+        "bearer": Asked(kith, "/page", 200, {"Host": kith.fields["Host"], "Authorization": f"Bearer {stage.token()}"}),
     }
     if not bench.small:
         for request in requests.values():

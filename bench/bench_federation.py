@@ -10,7 +10,7 @@ CPU is the scheduler's account of all of the server's threads. Figures are media
 the peer.
 
 - saml_response: a Response and its assertion, both signed, against two signatures of `openssl speed`.
-- ldap_bind, ldap_search: one node of a cluster with local users, against slapd with mdb, an index on uid and no log. 8
+- ldap_bind, ldap_search: a Company node with a file of users, against slapd with mdb, an index on uid and no log. 8
   connections without TLS each have one request outstanding. A search finds one user by uid and returns three
   attributes. Kith logs each bind.
 - The repeated binds are of 10,000 different users. The first bind of a user in each `passwordCacheTTL` costs a scrypt,
@@ -25,8 +25,8 @@ from typing import Any, Callable
 
 import federation_saml
 from bench_provider import Row, cheapest_hash, row
-from harness import ldap
-from harness.cluster import PASSWORD, Cluster, Node, password_hash
+from harness import journey_files, ldap
+from harness.cluster import PASSWORD, password_hash
 from harness.cpu import cpu_ns
 from harness.ldap import BASE
 from harness.process import Failure, Process
@@ -89,14 +89,18 @@ def start_kith(bench: Any, count: int, asked: int) -> Server:
     users += [{"username": f"strong{number}", "passwordHash": strong} for number in range(STRONG_USERS)]
     file = bench.run.path(f"users-{count}.jsonl", "".join(json.dumps(user) + "\n" for user in users))
 
-    def customize(config: dict[str, Any], _node: Node) -> None:
-        config["ldapProvider"] = {"uri": f"ldap://127.0.0.1:{port}", "baseDN": BASE, "connector": "local"}
-        config["ldapProvider"]["serviceAccounts"] = [{"dn": SERVICE, "password": "root"}]
-
-    connectors = [{"name": "local", "type": "local", "enabled": True, "usersFile": str(file)}]
-    cluster = Cluster(bench.run, bench.program("kith"), [f"ldap{count}"], connectors=connectors, customize=customize)
+    provider = {"uri": f"ldap://127.0.0.1:{port}", "baseDN": BASE, "connector": "local"}
+    node = journey_files.company(bench.run, bench.program("kith"), name=f"ldap{count}")
+    node.add(
+        {
+            "connectors": [
+                {"name": "local", "type": "local", "enabled": True, "loginPath": "/local", "usersFile": str(file)}
+            ]
+        }
+    )
+    node.add({"ldapProvider": {**provider, "serviceAccounts": [{"dn": SERVICE, "password": "root"}]}})
     began = time.monotonic()
-    (node,) = cluster.start(timeout=120).nodes
+    node.start()
     bench.say(f"{count} users: ready in {time.monotonic() - began:.1f} s, {node.process.resident_bytes() >> 20} MiB")
     return Server(node.process, port, count, asked)
 

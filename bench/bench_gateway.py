@@ -6,8 +6,9 @@ mod_auth_openidc and Redis, whose CPU counts too. Latency is measured at 70 % of
 
 Details:
 
-The upstream and the load generator share the other core, and connections are kept alive. Kith also checks the session's
-position. Figures are medians of the rounds, and CPU is the scheduler's account of all threads.
+Kith has the file of the journey Protect.
+The upstream and the load generator share the other core, and connections are kept alive.
+Figures are medians of the rounds, and CPU is the scheduler's account of all threads.
 
 - tls: TLS 1.3 with ECDSA P-256, on established connections.
 - handshake: sequential connections, each with a full X25519 handshake and one request. Kith also issues a ticket.
@@ -55,7 +56,7 @@ class Load:
 
     def __init__(self, proxy, seconds, connections=CONNECTIONS, path="/page", tls=False):
         command = ["taskset", "-c", LOAD_CORE, "wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "--latency"]
-        for header in proxy.headers():
+        for header in proxy.headers(tls):
             command += ["-H", header]
         before = proxy.cpu_seconds()
         told = run_tool(command + [proxy.url(path, tls)], timeout=seconds + 60)
@@ -74,7 +75,7 @@ def p99_us(bench, proxy, rate, seconds):
     command = ["taskset", "-c", LOAD_CORE, "h2load", "--h1", "-t1", f"-c{CONNECTIONS}", f"-D{seconds}",
                f"--rps={rate / CONNECTIONS:.3f}", f"--log-file={log}"]
     for header in proxy.headers():
-        command += ["-H", header]
+        command += ["-H", re.sub("^Host:", ":authority:", header)]
     run_tool(command + [proxy.url()], timeout=seconds + 60)
     times = sorted(int(took) for _, status, took in map(str.split, log.read_text().splitlines()) if status == "200")
     if len(times) < 0.9 * rate * seconds:
@@ -109,7 +110,7 @@ def new_tls_connection(proxy):
     """After a full handshake and one request. Not by wrk, which resumes wherever it was given a ticket."""
     connection = TLS_CLIENT.wrap_socket(socket.create_connection(("127.0.0.1", proxy.tls), 10))
     connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-    connection.sendall("\r\n".join(["GET /page HTTP/1.1", "Host: localhost", *proxy.headers(), "", ""]).encode())
+    connection.sendall("\r\n".join(["GET /page HTTP/1.1", *proxy.headers(tls=True), "", ""]).encode())
     answer = http.client.HTTPResponse(connection)
     answer.begin()
     if (answer.status, len(answer.read())) != (200, 1024):

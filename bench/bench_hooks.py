@@ -6,6 +6,7 @@ with the same app on a node that has no hooks. Neither runs a script, so its rat
 
 Details:
 
+Kith has the file of the journey Company, with one more header.
 A logged-in user's requests go through one core, as in the gateway's benchmark. HAProxy's action sets the header from
 the path and a request header. Figures are medians of the rounds.
 
@@ -19,9 +20,9 @@ from typing import Any
 
 from bench_gateway import Load
 from gateway_proxies import KEEP, LOAD_CORE, ORIGIN, PROXY_CORE, Proxy
+from harness import journey_files
 from harness.browser import Browser
-from harness.cluster import PASSWORD, Cluster
-from harness.process import Failure, wait_until
+from harness.process import wait_until
 from harness.web_servers import nginx
 
 TITLES = {
@@ -31,9 +32,10 @@ TITLES = {
     "app_without_hooks_cpu_us": "CPU per request to an app without a hook",
 }
 
+HOOK_HOST = "hook.localhost"
 HOOK = """
 function tenant_header(api, req)
-  return {["X-Tenant"] = api.session.get("local.email") .. " " .. req.path}
+  return {["X-Tenant"] = api.session.get("staff.email") .. " " .. req.path}
 end
 """
 
@@ -74,26 +76,17 @@ def wait_for_page(port: int, browser: Browser, path: str) -> None:
     wait_until(is_served, 20, f"a response at port {port}")
 
 
-def start_kith(bench: Any, origin: int, name: str, has_hook: bool) -> Proxy:
-    def customize(config: dict[str, Any], _: Any) -> None:
-        app = config["apps"][0]
+def start_kith(bench: Any, origin: int, name: str, has_hook: bool) -> list[Proxy]:
+    """The app with the template, and then the one with the hook."""
+    upstream, hosts = f"http://127.0.0.1:{origin}", [journey_files.APP_HOST]
+    node = journey_files.company(bench.run, bench.program("kith"), upstream, name=name)
+    node.edit("allow: everyone", 'allow: everyone, headers: [{ name: X-Tenant, value: "{{ staff.email }} /page" }]')
+    if has_hook:
         hook = {"name": "X-Tenant", "createHeaderSE": {"funcName": "tenant_header", "code": HOOK}}
-        if has_hook:
-            config["apps"].append(
-                {**app, "name": "hook", "routePatterns": ["/hook"], "headers": [*app["headers"], hook]}
-            )
-        app["headers"].append({"name": "X-Tenant", "value": "{{ local.email }} /page"})
-
-    kith = bench.program("kith")
-    cluster = Cluster(bench.run, kith, names=[name], upstream=f"http://127.0.0.1:{origin}", customize=customize)
-    node = cluster.nodes[0]
-    cluster.origin = f"http://localhost:{node.http_port}"
-    node.process.argv[:0] = ["taskset", "-c", str(PROXY_CORE)]
-    node.start()
-    browser = Browser(cluster.origin)
-    if browser.login("/page", "alice", PASSWORD).status != 200:
-        raise Failure(f"no login at the node {name}")
-    return Proxy(name, [node.process], node.http_port, cookie=browser.cookies.header("localhost", "/page"))
+        node.add({"apps": [{"host": HOOK_HOST, "upstream": upstream, "allow": "everyone", "headers": [hook]}]})
+        hosts.append(HOOK_HOST)
+    node.pin(PROXY_CORE).start().invite()
+    return [Proxy(name, [node.process], node.http_port, fields=node.sign_in("/page", host=host)) for host in hosts]
 
 
 def start_haproxy(bench: Any, origin: int) -> Proxy:
@@ -115,10 +108,10 @@ def measure(bench: Any) -> list[dict[str, Any]]:
         "origin", ["taskset", "-c", LOAD_CORE, *nginx(bench.run, "origin", KEEP + server, log="crit")]
     ).start()
     haproxy = start_haproxy(bench, origin)
-    hooked, plain = start_kith(bench, origin, "hooked", True), start_kith(bench, origin, "plain", False)
+    (template, hooked), (plain,) = start_kith(bench, origin, "hooked", True), start_kith(bench, origin, "plain", False)
     loads = {
         "hook": (hooked, "/hook"),
-        "template": (hooked, "/page"),
+        "template": (template, "/page"),
         "no hooks": (plain, "/page"),
         "action": (haproxy, "/hook"),
         "rule": (haproxy, "/page"),

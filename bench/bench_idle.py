@@ -1,82 +1,70 @@
-"""Idle node: how often it wakes
+"""Idle node: its memory, its threads, and how often it wakes
 
-The figures are the voluntary context switches of all threads of a single node that gets no requests.
+Each node has two workers and gets no requests. Resident memory includes the pages of the program and its libraries.
 
 Details:
 
-Each node has the configuration that `kith init` writes. The last one adds a model provider, the OpenID provider and an
-MCP server. The count begins when the work of the start is over.
+There is a node of each journey, with its file as `kith init` writes it. That of Grow has joined a node of Protect, as
+one of three. Wakeups are the voluntary context switches of all threads. The count begins when the work of the start is
+over, and memory and threads are read at its end.
 """
 
 import contextlib
-import http.client
+import pathlib
 import time
 from typing import Any
 
-from harness.cpu import wakeups
-from harness.process import Failure, run_tool, wait_until
+from bench_mcp import row
+from harness import journey_files
+from harness.cpu import thread_count, wakeups
+from harness.journey_files import JourneyNode
+from harness.mock_provider import MockProvider
+from harness.process import Failure
 
-TITLES = {
-    "init_wakeups": "Wakeups after `kith init`",
-    "own_users_wakeups": "Wakeups with own users",
-    "gateways_wakeups": "Wakeups with both gateways",
-}
-LIMIT = 10
+JOURNEYS = {"protect": "Proxy", "company": "Own users", "models": "Models", "tools": "Tools", "grow": "Clustered proxy"}
+FIGURES = {"rss_mib": ("memory", "MiB"), "threads": ("threads", "threads"), "wakeups": ("wakeups", "1/s")}
+TITLES = {f"{name}_{figure}": f"{JOURNEYS[name]}: {FIGURES[figure][0]}" for name in JOURNEYS for figure in FIGURES}
+LIMITS = {"protect_rss_mib": 24, "protect_threads": 12} | {f"{name}_wakeups": 10 for name in JOURNEYS if name != "grow"}
 SETTLE_SECONDS = 6
-GATEWAYS = """
-providers:
-  demo: {{ type: stand-in }}
-oidcProvider:
-  discovery: {{ issuer: "{origin}" }}
-mcpProvider:
-  authorization:
-    oauth:
-      servers:
-        - wellKnownEndpoint: {origin}/.well-known/openid-configuration
-          tokenValidation: {{ expectedAudiences: ["{origin}/mcp"] }}
-apps:
-  - name: ledger
-    type: mcpProxy
-    upstream: {{ stream: {{ url: "http://127.0.0.1:{upstream}/mcp" }} }}
-    authorization:
-      inbound: {{ policies: [{{ tools: [list], scopes: [read] }}] }}
-      outbound: {{ type: unprotected }}
-"""
+ROWS = {
+    "providers": {"demo": {"type": "stand-in"}},
+    "auth-keys": {"chatbot": {"user_path": "/support/chatbot"}},
+    "budgets": {"/support/monthly": {"amount": 100}},
+}
 
 
-def count_wakeups(bench: Any, name: str) -> float:
-    kith, folder = bench.program("kith"), bench.run.path(name)
-    port, admin_port, upstream = (bench.run.ports.next() for _ in range(3))
-    origin = f"http://localhost:{port}"
-    run_tool([kith, "init", folder, *([] if name == "init" else ["--own-users", origin])])
-    config = folder / "kith.yaml"
-    text = config.read_text().replace("127.0.0.1:8080", f"127.0.0.1:{port}")
-    text = text.replace("127.0.0.1:9900", f"127.0.0.1:{admin_port}")
-    config.write_text(text + (GATEWAYS.format(origin=origin, upstream=upstream) if name == "gateways" else ""))
-    node = bench.run.process(name, [kith, "run", "-c", config], cwd=folder).start()
-    wait_until(lambda: is_up(port), 60, node.tail)
-    time.sleep(SETTLE_SECONDS)
-    before, began = wakeups(node.pid), time.monotonic()
-    time.sleep(2 if bench.small else 20)
-    rate = (wakeups(node.pid) - before) / (time.monotonic() - began)
-    if not node.alive():
-        raise Failure(f"{name} has ended")
-    node.stop()
-    return rate
+def start_nodes(bench: Any, issuer: str) -> dict[str, JourneyNode]:
+    run, kith, upstream = bench.run, bench.program("kith"), f"http://127.0.0.1:{bench.run.ports.next()}"
+    nodes = {
+        "protect": journey_files.protect(run, kith, issuer, upstream),
+        "company": journey_files.company(run, kith, upstream, "--client", f"grafana={upstream}/back"),
+        "models": journey_files.models(run, kith),
+        "tools": journey_files.tools(run, kith, f"{upstream}/mcp"),
+        "grow": journey_files.protect(run, kith, issuer, upstream, name="grow"),
+    }
+    for node in nodes.values():
+        node.add({"workers": 2}).start()
+    nodes["models"].apply(ROWS)
+    return nodes | {"grow": journey_files.grow(nodes["grow"])[-1]}
 
 
-def is_up(port: int) -> bool:
-    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=5)) as connection:
-        try:
-            connection.request("GET", "/status")
-            return connection.getresponse().status == 200
-        except OSError:
-            return False
+def anonymous_mib(pid: int) -> float:
+    return int(pathlib.Path(f"/proc/{pid}/smaps_rollup").read_text().partition("Anonymous:")[2].split()[0]) / 1024
 
 
 def measure(bench: Any) -> list[dict[str, Any]]:
-    common = {"unit": "1/s", "peer_name": "–", "peer": 0, "better": "lower", "goal": None, "limit": LIMIT}
-    return [
-        {"name": name, "ours": round(count_wakeups(bench, name.removesuffix("_wakeups")), 1), **common}
-        for name in TITLES
-    ]
+    rows = []
+    with contextlib.closing(MockProvider(bench.run.ports.next())) as idp:
+        processes = {name: node.process for name, node in start_nodes(bench, idp.realm("corp").url).items()}
+        time.sleep(SETTLE_SECONDS)
+        before, began = {name: wakeups(process.pid) for name, process in processes.items()}, time.monotonic()
+        time.sleep(2 if bench.small else 20)
+        for name, process in processes.items():
+            if not process.alive():
+                raise Failure(f"{name} has ended")
+            rate = (wakeups(process.pid) - before[name]) / (time.monotonic() - began)
+            values = process.resident_bytes() / 2**20, thread_count(process.pid), rate
+            for (figure, (_, unit)), value in zip(FIGURES.items(), values):
+                rows.append(row(f"{name}_{figure}", unit, value, "–", 0, limit=LIMITS.get(f"{name}_{figure}")))
+            bench.say(f"{name}: {anonymous_mib(process.pid):.1f} MiB of its memory are not pages of files")
+    return rows

@@ -9,6 +9,7 @@ An agent turn has 200 tool calls (251 KiB), and is translated from Messages to c
 
 Details:
 
+The nodes are those of the journeys Models and Grow.
 For the first six rows Kith and NGINX each have one core, and 12 connections of wrk call without a pause. The load and
 the provider, an NGINX with a fixed response, share the other core. Kith also records audit and writes its access log.
 NGINX logs nothing, so these rows compare unlike work.
@@ -18,7 +19,7 @@ NGINX logs nothing, so these rows compare unlike work.
   have 2,000 tool calls, against Kith with 200.
 
 The other rows are neither pinned nor saturated. Each gateway stands between a client with 8 connections and the
-provider, on loopback without TLS. Kith runs as a cluster of one node, and its managed key has request and token limits.
+provider, on loopback without TLS. Kith runs as a single node, and its managed key has request and token limits.
 None of the three peers has a database. CPU is the scheduler's account of all threads. Figures are medians of three
 rounds, in turns.
 
@@ -43,10 +44,10 @@ from typing import Any
 
 import bench_llm_usage
 import llm_saturated
-from harness import peers, web_servers
+from harness import journey_files, peers, web_servers
 from harness.admin import Api
 from harness.cpu import cpu_ns
-from harness.model_gateway import PATHS, start_gateway
+from harness.model_gateway import PATHS
 from harness.process import Failure, Process, run_tool, wait_until
 
 PEERS = pathlib.Path(__file__).resolve().parent / "peers"
@@ -153,12 +154,12 @@ class Gateway:
 
 def start_kith(bench: Any, name: str, provider_port: int) -> tuple[Gateway, Api]:
     provider = {"type": "openai", "api_key": PROVIDER_KEY, "base_url": f"http://127.0.0.1:{provider_port}/v1"}
-    config = {"providers": {"openai": provider | {"models": [MODEL]}}}
-    (node,) = start_gateway(bench.run, bench.program("kith"), name, config)
+    node = journey_files.models(bench.run, bench.program("kith"), name).start()
+    node.apply({"providers": {"openai": provider | {"models": [MODEL]}}})
     limits = {"requests_per_minute": 10**8, "tokens_per_minute": 10**11}
     key = node.api.call("POST", "/auth-keys", {"name": "bench", "user_path": "/bench", "rate_limits": limits})
     node.api.call("PUT", "/budgets/%2Fbench/monthly", {"amount": 10**6})
-    return Gateway("kith", node.process, node.api.port, {"Authorization": f"Bearer {key['value']}"}), node.api
+    return Gateway("kith", node.process, node.http_port, {"Authorization": f"Bearer {key['value']}"}), node.api
 
 
 def start_nginx(bench: Any, provider_port: int) -> Gateway:

@@ -14,8 +14,8 @@ import statistics
 import time
 from typing import Any
 
-from harness.admin import Api, EnvironmentNode
-from harness.model_gateway import start_gateway
+from harness.admin import Api
+from harness.journey_files import JourneyNode, models
 from harness.process import Failure, wait_until
 
 KEYS, MODELS, END_USERS, TAGS, DAY_MS = 3000, 8, 1000, 20, 86_400_000
@@ -51,7 +51,7 @@ COMMIT;
 """
 
 
-def fill(node: EnvironmentNode, file: pathlib.Path, key_ids: list[str], count: int) -> None:
+def fill(node: JourneyNode, file: pathlib.Path, key_ids: list[str], count: int) -> None:
     node.process.stop()
     now_ms = int(time.time() * 1000)
     period = {"first_ms": (now_ms // DAY_MS - 29) * DAY_MS, "last_ms": now_ms}
@@ -88,11 +88,12 @@ def slowest_ms(api: Api, report: str) -> float:
 def measure(bench: Any) -> list[dict[str, Any]]:
     keys, counts = (100, (3000, 30_000)) if bench.small else (KEYS, (300_000, 3_000_000))
     provider = {"type": "openai", "api_key": "none", "base_url": f"http://127.0.0.1:{bench.run.ports.next()}/v1"}
-    (node,) = start_gateway(bench.run, bench.program("kith"), "u", {"providers": {"openai": provider}})
+    node = models(bench.run, bench.program("kith"), "usage").start()
+    node.apply({"providers": {"openai": provider}})
     key_ids = [node.api.call("POST", "/auth-keys", {"name": f"key {number}"})["id"] for number in range(keys)]
-    node.api.send("POST", "//v1/chat/completions", {})  # the first record makes the file
+    Api(node.http_port, node.api.key).send("POST", "//v1/chat/completions", {})  # the first record makes the file
     node.api.get("/usage/summary")
-    file = pathlib.Path(node.process.cwd, node.api.get("/storage")["path"] + ".usage")
+    file = pathlib.Path(node.folder, node.api.get("/storage")["path"] + ".usage")
     reports = [*SUMS, "/usage/summary", "/usage/daily?days=1&interval=hourly", "/cache/overview"]
     reports += [f"/auth-keys/{key_ids[0]}/stats", "/audit/log?kind=request"]
     figures = []

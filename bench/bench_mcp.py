@@ -6,14 +6,16 @@ which evaluator is faster. All calls carry one token, whose claims Kith decodes 
 
 Details:
 
+The nodes have the file of the journey Tools, with further apps.
 The calls come over 32 keep-alive connections, and the server responds with 1 KiB. The bearer token is checked for
 revocation. Neither side writes an access log. The server and the load are pinned to the other core. Figures are medians
 of the rounds, taken in turns.
 
 - tool_call: in a session of revision 2025-11-25, with a Rego policy that decodes the token.
 - tool_call_modern: the same in revision 2026-07-28. tool_call_rules: with Kith's own rules in place of Rego.
+- tool_call_journey: that file alone, so with a token that Kith has issued, no exchange, and the access log.
 - policy: one decision of that Rego policy from JSON to JSON, against an OPA server.
-- idle_session: the growth of resident memory for each of 10,000 sessions, each with a token of its own.
+- idle_session: the growth of resident memory for each of 10,000 sessions, each with its own token and one call.
 - idle_stream: that, and the growth for each of 5,000 of them that then hold their event stream open, to the client and
   to the server.
 """
@@ -26,8 +28,8 @@ import statistics
 from typing import Any
 
 from harness import mcp, oidc
-from harness.cluster import Cluster, Node
 from harness.cpu import cpu_ns
+from harness.journey_files import JourneyNode, provider_flags, tools
 from harness.mcp_server import LEGACY, MODERN, Json, text_result
 from harness.mock_provider import WELL_KNOWN, MockProvider, Realm
 from harness.process import Failure, Process, run_tool
@@ -36,11 +38,11 @@ from policy import policy_cpu_us
 
 PROXY_CORE, LOAD_CORE = 1, 0
 SECRET = "for-this-benchmark-only"
-ISSUER = "http://localhost"
 TITLES = {
     "tool_call_cpu_us": "CPU per call, Rego",
     "tool_call_modern_cpu_us": "CPU per call, Rego, revision 2026-07-28",
     "tool_call_rules_cpu_us": "CPU per call, built-in rules",
+    "tool_call_journey_cpu_us": "CPU per call, as `kith init` sets it up, without an exchange",
     "policy_cpu_us": "CPU per Rego decision",
     "idle_session_kib": "Memory per idle session",
     "idle_stream_kib": "Memory per session with open streams",
@@ -61,6 +63,7 @@ CONDITIONS = [{"equals": ["{{ token.role }}", "clerk"]}, {"equals": ["{{ argumen
 POLICIES = [{"tools": ["list"], "scopes": ["ledger:read"], "rules": [{"and": CONDITIONS}]}]
 ARGUMENTS = {"owner": "alice", "from": "2026-01-01", "limit": 20}
 ABOUT = {"protocolVersion": LEGACY, "supportedVersions": [MODERN], "capabilities": {"tools": {}}}
+UNSERVED = re.compile(r"\b(decision=deny|result=failed)\b")  # in an audit record
 KEEP = "keepalive_requests 100000000;"
 # It tells requests apart by their headers alone: initialize has no version, and server/discover names itself.
 ORIGIN = """server {{ listen 127.0.0.1:{port}; default_type application/json;
@@ -83,26 +86,21 @@ def start_nginx(bench: Any, name: str, http: str, core: int) -> Process:
     return process
 
 
-def start_relay(bench: Any, realm: Realm, url: str) -> Node:
-    def customize(config: Json, _: Node) -> None:
-        config["http"]["accessLog"] = {"disabled": True}
-        config["connectors"].append(realm.connector("corp", "http://localhost:8080"))
-        config["mcpProvider"] = mcp.provider_block(realm.url + WELL_KNOWN)
-        exchange = {"idp": "corp", "audience": "urn:ledger", "tools": [{"name": "list", "scopes": ["ledger:read"]}]}
-        outbound = {"type": "tokenExchange", "tokenExchange": exchange}
-        config["apps"] = [
-            mcp.proxy_app("rego", url, {"opa": {"name": "ledger", "rego": REGO}}, outbound),
-            mcp.proxy_app("rules", url, {"policies": POLICIES}, outbound),
-        ]
-
+def start_relay(bench: Any, realm: Realm, url: str) -> JourneyNode:
+    exchange = {"idp": "oidc", "audience": "urn:ledger", "tools": [{"name": "list", "scopes": ["ledger:read"]}]}
+    outbound = {"type": "tokenExchange", "tokenExchange": exchange}
+    apps = [
+        mcp.proxy_app("rego", url, {"opa": {"name": "ledger", "rego": REGO}}, outbound),
+        mcp.proxy_app("rules", url, {"policies": POLICIES}, outbound),
+    ]
     realm.replies["token"] = lambda _: (
         200,
         {"access_token": realm.token(), "token_type": "Bearer", "expires_in": 600},
         {},
     )
-    (node,) = Cluster(bench.run, bench.program("kith"), ["a"], customize=customize).start().nodes
-    run_tool(["taskset", "-a", "-p", "-c", PROXY_CORE, node.process.pid])
-    return node
+    node = tools(bench.run, bench.program("kith"), url, *provider_flags(realm.url), name="relay")
+    node.add({"mcpProvider": mcp.provider_block(realm.url + WELL_KNOWN), "apps": apps})
+    return node.add({"http": {"accessLog": {"disabled": True}}}).pin(PROXY_CORE).start()
 
 
 def load_script(client: mcp.Client, tool: str) -> str:
@@ -126,7 +124,7 @@ def call_cpu_us(bench: Any, process: Process, port: int, script: str, seconds: i
 
 
 def measure_calls(bench: Any, realm: Realm, token: str) -> list[float]:
-    """NGINX, then the three kinds of call."""
+    """NGINX, then the four kinds of call."""
     origin, port = bench.run.ports.next(), bench.run.ports.next()
     texts = {"about": response_text(ABOUT), "result": response_text(text_result("x" * 1024))}
     start_nginx(bench, "origin", ORIGIN.format(port=origin, **texts), LOAD_CORE)
@@ -134,17 +132,21 @@ def measure_calls(bench: Any, realm: Realm, token: str) -> list[float]:
     node = start_relay(bench, realm, f"http://127.0.0.1:{origin}/mcp")
     legacy, modern = mcp.Client([node], token).initialize(), mcp.Client([node], token, MODERN)
     scripts = [load_script(legacy, "rego_list"), load_script(modern, "rego_list"), load_script(legacy, "rules_list")]
+    plain = tools(bench.run, bench.program("kith"), f"http://127.0.0.1:{origin}/mcp").pin(PROXY_CORE).start().invite()
+    agent = mcp.Client([plain], plain.agent_token()).initialize()
     rounds, seconds = (1, 1) if bench.small else (5, 2)
     turns = []
     for number in range(rounds):
         turn = [call_cpu_us(bench, peer, port, scripts[0], seconds)]
         turn += [call_cpu_us(bench, node.process, node.http_port, script, seconds) for script in scripts]
-        bench.say(f"round {number + 1}: {[round(value, 1) for value in turn]} µs (NGINX, Rego, modern, rules)")
+        turn.append(call_cpu_us(bench, plain.process, plain.http_port, load_script(agent, "ledger_list"), seconds))
+        bench.say(f"round {number + 1}: {[round(value, 1) for value in turn]} µs (NGINX, Rego, modern, rules, init)")
         turns.append(turn)
-    node.stop()
-    with node.process.log.open() as log:
-        if any('"decision":"deny"' in line or '"result":"failed"' in line for line in log):
-            raise Failure("a call was refused or failed")
+    for one in (node, plain):
+        one.process.stop()
+        with one.process.log.open() as log:
+            if any(map(UNSERVED.search, log)):
+                raise Failure("a call was refused or failed")
     return [float(statistics.median(values)) for values in zip(*turns)]
 
 
@@ -157,7 +159,8 @@ async def read_message(reader: asyncio.StreamReader) -> tuple[str, bytes]:
 class IdleScene:
     """Clients and a server that do no more than hold sessions and streams."""
 
-    def __init__(self, node: Node):
+    def __init__(self, node: JourneyNode):
+        self.audience = f"{node.origin}/mcp"
         self.port, self.upstream_streams = node.http_port, 0
         self.writers: list[asyncio.StreamWriter] = []
 
@@ -193,13 +196,15 @@ class IdleScene:
         stream, sessions = await self.connect(), []
         params = {"protocolVersion": LEGACY, "capabilities": {"roots": {}}, "clientInfo": {"name": "b", "version": "1"}}
         body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": "initialize", "params": params})
+        call = json.dumps({"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": {"name": "ledger_list"}})
         client = f"Authorization: {oidc.basic('agent', SECRET)}\r\nContent-Type: application/x-www-form-urlencoded"
-        form = oidc.form({"grant_type": "client_credentials", "resource": mcp.AUDIENCE})
+        form = oidc.form({"grant_type": "client_credentials", "resource": self.audience})
         for _ in range(count):
             token = json.loads((await self.ask(stream, "POST /oauth2/token", client, form))[1])["access_token"]
             fields = f"Authorization: Bearer {token}\r\nContent-Type: application/json"
             head, _ = await self.ask(stream, "POST /mcp", fields, body)
             sessions.append(fields + "\r\n" + re.findall(r"(?i)mcp-session-id: \S+", head)[0])
+            await self.ask(stream, "POST /mcp", sessions[-1], call)  # only this begins a session at the server
         return sessions
 
     async def open_streams(self, sessions: list[str]) -> None:
@@ -210,18 +215,10 @@ class IdleScene:
 async def measure_idle(bench: Any, count: int) -> tuple[float, float]:
     """KiB for each session, without its streams and with them."""
     port, warm = bench.run.ports.next(), 50
-
-    def customize(config: Json, _: Node) -> None:
-        config["oidcProvider"] = {"discovery": {"issuer": ISSUER}}
-        config["mcpProvider"] = mcp.provider_block(ISSUER + WELL_KNOWN, hosts=["localhost"])
-        agent = oidc.client_app("agent", grantTypes=["client_credentials"], allowedAudiences=[mcp.AUDIENCE])
-        agent["accessToken"] = {"type": "jwt", "signingAlgorithm": "ES256"}
-        # The gateway opens no session at a server whose policies allow the caller nothing.
-        inbound = {"policies": [{"tools": ["list"], "allowAll": True}]}
-        config["apps"] = [agent, mcp.proxy_app("ledger", f"http://127.0.0.1:{port}/mcp", inbound)]
-
-    options: Json = {"customize": customize, "prefix": "idle-", "secrets": {"client-secret": SECRET}}
-    (node,) = Cluster(bench.run, bench.program("kith"), ["a"], **options).start().nodes
+    node = tools(bench.run, bench.program("kith"), f"http://127.0.0.1:{port}/mcp", name="idle")
+    agent = oidc.client_app("agent", grantTypes=["client_credentials"], allowedAudiences=[f"{node.origin}/mcp"])
+    agent.update(credentials={"secrets": [SECRET]}, authentication={"idps": ["staff"]})
+    node.add({"apps": [{**agent, "accessToken": {"type": "jwt", "signingAlgorithm": "ES256"}}]}).start()
     scene = IdleScene(node)
     async with await asyncio.start_server(scene.serve, "127.0.0.1", port):
         await scene.open_streams(await scene.begin_sessions(warm))
@@ -250,7 +247,7 @@ def measure(bench: Any) -> list[Json]:
     idp = MockProvider(bench.run.ports.next())
     realm = idp.realm("corp")
     token = realm.token(aud=mcp.AUDIENCE, scope="openid ledger:read", role="clerk", client_id="agent")
-    peer, legacy, modern, rules = measure_calls(bench, realm, token)
+    peer, legacy, modern, rules, journey = measure_calls(bench, realm, token)
     request: Json = {
         "http": {"headers": {"Authorization": f"Bearer {token}"}},
         "oauth": {"scope": "openid ledger:read"},
@@ -266,6 +263,7 @@ def measure(bench: Any) -> list[Json]:
         row("tool_call_cpu_us", "µs", legacy, "NGINX", peer, goal=1.8),
         row("tool_call_modern_cpu_us", "µs", modern, "NGINX", peer, goal=2.5),
         row("tool_call_rules_cpu_us", "µs", rules, "NGINX", peer, goal=2.5),
+        row("tool_call_journey_cpu_us", "µs", journey, "NGINX", peer),
         row("policy_cpu_us", "µs", policy, "OPA server", opa or 0, goal=0.05),
         row("idle_session_kib", "KiB", session, "–", 0, limit=32),
         row("idle_stream_kib", "KiB", stream, "–", 0, limit=32),

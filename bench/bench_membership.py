@@ -152,7 +152,7 @@ def bare(config, node):
 
 def kith_nodes(bench, count):
     cluster = Cluster(bench.run, bench.program("kith"), names=[f"n{i}" for i in range(count)], customize=bare, drain_delay=None,
-                      prefix=f"kith{count}-")
+                      prefix=f"kith{count}-", level=bench.level)
     for node in cluster.nodes:
         node.write_config()
     return [Watched(node.name, node.process, read_kith) for node in cluster.nodes]

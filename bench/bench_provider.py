@@ -7,6 +7,7 @@ case, because a user's grants share their claims in memory.
 
 Details:
 
+The node has the file of the journey Company, with further clients and a user whose password is quick to check.
 The load has 16 keep-alive connections. CPU is the scheduler's account of all threads. Figures are medians of the
 rounds, taken in turns with the peer.
 
@@ -25,15 +26,15 @@ import statistics
 import time
 from typing import Any
 
-from harness import oidc, peers
+from harness import journey_files, oidc, peers
 from harness.browser import Browser
-from harness.cluster import PASSWORD, Cluster, Node
+from harness.cluster import PASSWORD
 from harness.cpu import cpu_ns
 from harness.process import Failure, Process, run_tool, wait_until
 from harness.upstream import Upstream
 
 HERE = pathlib.Path(__file__).resolve().parent
-SECRET = "bench-secret"
+SECRET = "the-secret-of-this-benchmark"
 Row = dict[str, Any]
 TITLES = {
     "token_rs256_cpu_us": "CPU per RS256 token",
@@ -45,8 +46,8 @@ TITLES = {
 
 
 class Server:
-    def __init__(self, bench: Any, process: Process, port: int):
-        self.bench, self.process, self.origin = bench, process, f"http://127.0.0.1:{port}"
+    def __init__(self, bench: Any, process: Process, port: int, host: str = "127.0.0.1"):
+        self.bench, self.process, self.origin = bench, process, f"http://{host}:{port}"
 
     def post(self, path: str, client: str, **form: str) -> oidc.Json:
         headers = {"Authorization": oidc.basic(client, SECRET)}
@@ -97,23 +98,20 @@ def cheapest_hash() -> str:
     return "$scrypt$ln=10,r=1,p=1$" + "$".join(base64.b64encode(part).decode().rstrip("=") for part in (salt, key))
 
 
-def start_kith(bench: Any, upstream: str) -> Server:
+def start_kith(bench: Any, upstream: str) -> journey_files.JourneyNode:
     def client(name: str, **more: Any) -> oidc.Json:
         usual: oidc.Json = {"grantTypes": ["client_credentials"], "customScopes": {"scopes": [{"name": "api"}]}}
+        usual["credentials"] = {"secrets": [SECRET]}
         return oidc.client_app(name, **{**usual, "allowedAudiences": [f"urn:{name}"], **more})
 
-    def customize(config: oidc.Json, node: Node) -> None:
-        config["oidcProvider"] = {"discovery": {"issuer": f"http://127.0.0.1:{node.http_port}"}}
-        config["apps"] += [client("opaque"), client("users", grantTypes=["password", "refresh_token"])]
-        config["apps"][-1]["idToken"] = {"signingAlgorithm": "ES256"}
-        for name in ("rs256", "es256"):
-            config["apps"].append(client(name, accessToken={"type": "jwt", "signingAlgorithm": name}))
-
+    apps = [client(name, accessToken={"type": "jwt", "signingAlgorithm": name}) for name in ("rs256", "es256")]
+    apps.append(client("opaque"))
+    apps.append(client("users", grantTypes=["password", "refresh_token"], idToken={"signingAlgorithm": "ES256"}))
     alice = {**oidc.users()[0], "passwordHash": cheapest_hash()}
-    connectors = [{"name": "local", "type": "local", "enabled": True, "users": [alice]}]
-    options = {"connectors": connectors, "customize": customize, "secrets": {"client-secret": SECRET}}
-    (node,) = Cluster(bench.run, bench.program("kith"), ["a"], upstream, **options).start().nodes
-    return Server(bench, node.process, node.http_port)
+    connectors = [{"name": "local", "type": "local", "enabled": True, "loginPath": "/local", "users": [alice]}]
+    node = journey_files.company(bench.run, bench.program("kith"), upstream)
+    node.edit("allow: everyone", "allow: everyone, idps: [staff]")
+    return node.add({"connectors": connectors, "apps": apps}).start().invite("bob")
 
 
 def start_peer(bench: Any) -> Server:
@@ -138,10 +136,10 @@ def bare_signature_us(seconds: int) -> float:
     return 1e6 / float(line.split(":")[3])
 
 
-def proxied_p99_ms(kith: Server, seconds: int) -> float:
+def proxied_p99_ms(kith: Server, headers: dict[str, str], seconds: int) -> float:
     browser, times, end = Browser(kith.origin), [], time.monotonic() + seconds
     while (began := time.monotonic()) < end:
-        if browser.get("/public/echo").status >= 500:
+        if browser.get("/echo", headers=headers).status != 200:
             raise Failure("a proxied request failed")
         times.append(time.monotonic() - began)
         time.sleep(0.002)
@@ -167,7 +165,8 @@ def row(name: str, unit: str, ours: float, peer_name: str, peer: float, **goal: 
 def measure(bench: Any) -> list[Row]:
     rounds, seconds, grants = (1, 1, 1000) if bench.small else (5, 3, 100_000)
     upstream = Upstream(bench.run.ports.next())
-    kith, peer = start_kith(bench, upstream.url), start_peer(bench)
+    node, peer = start_kith(bench, upstream.url), start_peer(bench)
+    kith, headers = Server(bench, node.process, node.http_port, "localhost"), node.sign_in(user="bob")
     if not bench.small:  # until Node's compiler has done its work
         peer.token_cpu_us(10, "es256")
         peer.introspection_cpu_us(5)
@@ -183,10 +182,10 @@ def measure(bench: Any) -> list[Row]:
     rs256, bare, es256, peer_es256, introspection, peer_introspection = medians
     peer.process.stop()
 
-    quiet = proxied_p99_ms(kith, seconds)
+    quiet = proxied_p99_ms(kith, headers, seconds)
     with concurrent.futures.ThreadPoolExecutor() as beside:
         burst = beside.submit(kith.load, seconds + 1, "/oauth2/token", "rs256", token_form("rs256"), 256)
-        busy = proxied_p99_ms(kith, seconds)
+        busy = proxied_p99_ms(kith, headers, seconds)
         burst.result()
     upstream.close()
     empty = kith.process.resident_bytes() / 2**20

@@ -112,11 +112,13 @@ def measure(bench: Any) -> list[Json]:
     names = ["alice", *(f"leaver{number}" for number in range(cuts))]
     with DistantRegions(bench.program("kith")) as two:
         two.cluster.connectors[0]["users"] = local_users(names)
+        two.cluster.level = bench.level
         two.start()
         bench.say("cutting and healing the link")
         delays = [disable_during_a_cut(two, number) for number in range(cuts)]
         clients = [Client(two, keys)]
         with DistantRegions(bench.program("kith"), far=()) as one:
+            one.cluster.level = bench.level
             one.start()
             clients.append(Client(one, keys))
             bench.say(f"sending {count:,} requests and calls to each")

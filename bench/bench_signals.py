@@ -45,7 +45,12 @@ class Stage:
             for name, realm in (("corp", self.corp), ("filler", self.filler))
         ]
         self.cluster = Cluster(
-            bench.run, bench.program("kith"), upstream=upstream.url, connectors=connectors, customize=self.customize
+            bench.run,
+            bench.program("kith"),
+            upstream=upstream.url,
+            connectors=connectors,
+            customize=self.customize,
+            level=bench.level,
         )
         self.cluster.start()
 

@@ -2,9 +2,7 @@
 
 Kith nodes hold sessions of 512 bytes, and Redis 7 is a primary with replicas. Both replicate over TLS.
 The comparison is not exact: Kith signs each write and accepts it at any node, while Redis trusts one primary. Redis
-parses commands, while Kith is called directly except in the GET and SET rows. "Everywhere" means five nodes at 20,000
-writes a second, but Redis waits for only one replica. Times of seconds mean that a side or its client fell behind that
-rate, and then the ratio says little.
+parses commands, while Kith is called directly except in the GET and SET rows.
 
 For the rates per core, Redis gets its commands in pipelines of 16. The overhead is the memory beyond a session's key
 and body. Only the node that is restarted has a journal.
@@ -22,8 +20,10 @@ threads. All processes share the machine's cores, so CPU per write is steadier t
 - join: from process start to ready. Redis: a diskless replica.
 - restart: a lone node with a journal, from process start to ready. That includes half a second in which it looks for an
   existing cluster. Redis: from an RDB file.
-- readable everywhere: five nodes with 4,000 writes a second each, every fiftieth a revocation, until the last node
-  reads it. Redis: SET or DEL and WAIT 1 with one replica, at the same rate, counted from when the write was due.
+- highest rate: five nodes with 128 writes in flight among them, each until all nodes have it. Redis: SET and WAIT 1
+  with one replica, on 128 connections.
+- readable everywhere: the same nodes at a rate that both sides sustain (state_rates.py), every fiftieth write a
+  revocation, until the last node reads it. Redis: SET or DEL and WAIT 1, counted from when the write was due.
 - redis protocol: CPU per request of a lone node, under redis-benchmark with 50 connections on another core.
 - read: a random lookup among a million sessions in memory. Redis: GET in pipelines of 16.
 
@@ -38,15 +38,18 @@ from harness.cluster import Cluster
 from harness.cpu import cpu_ns
 from harness.process import Failure, run_tool, wait_until
 from state_nodes import KEY, SIZE, Fleet, StateNode
+from state_rates import highest_rates, sustained
 from state_redis import Redis, RedisFleet
 
-PEER = "Redis"
+PEER, ONE_REPLICA = "Redis", "Redis, one replica"
 ROUNDS = 3
 TITLES = {
     "overhead_bytes_per_session": "Memory overhead per session",
-    "write_to_readable_everywhere_p50_ms": "Write readable everywhere, p50",
-    "write_to_readable_everywhere_p99_ms": "Write readable everywhere, p99",
-    "revocation_p99_ms": "Revocation known everywhere, p99",
+    "highest_replicated_writes_per_s": "Highest rate of writes to five nodes",
+    "sustained_writes_per_s": "Rate that both sustain, for the next three rows",
+    "write_to_readable_everywhere_p50_ms": "Write readable on five nodes, p50",
+    "write_to_readable_everywhere_p99_ms": "Write readable on five nodes, p99",
+    "revocation_p99_ms": "Revocation known on five nodes, p99",
     "originate_per_core_per_s": "Writes made per core",
     "apply_per_core_per_s": "Writes applied per core",
     "read_per_core_per_s": "Reads per core",
@@ -61,8 +64,8 @@ TITLES = {
 
 class Full:
     steps, window = (10_000, 100_000, 300_000, 1_000_000), 50_000
-    spread_rate, spread_seconds = 20_000, 5
-    grow_nodes, grow_rate, grow_seconds = (2, 3, 5, 10), 5_000, 3
+    burst, spread_seconds = 30_000, 5
+    grow_nodes, grow_seconds = (2, 3, 5, 10), 3
     restarts = (10_000, 100_000, 1_000_000)
     requests = {1: 100_000, 16: 300_000}
     keys = (10_000, 100_000, 1_000_000)
@@ -70,8 +73,8 @@ class Full:
 
 class Small:
     steps, window = (2_000, 6_000, 20_000), 2_000
-    spread_rate, spread_seconds = 2_000, 2
-    grow_nodes, grow_rate, grow_seconds = (2, 3), 500, 2
+    burst, spread_seconds = 2_000, 2
+    grow_nodes, grow_seconds = (2, 3), 2
     restarts = (2_000, 20_000)
     requests = {1: 10_000, 16: 40_000}
     keys = (2_000, 20_000)
@@ -147,37 +150,31 @@ def look(bench, fleets, step, before, cpu, empty, rounds, found):
 # ---------------------------------------------------------------- how long until all have it
 
 def spreads(bench, plan):
-    found = {}
+    """Each side's highest rate, the rate that both sustain, and each side's three latencies at that rate."""
     fleets = {"kith": Fleet(bench, "spread", 5), PEER: RedisFleet(bench, "redis-spread", 2)}
-    try:
-        for fleet in fleets.values():
-            fleet.spread(plan.spread_rate, 1)
-        for turn in range(ROUNDS):
-            for who, fleet in fleets.items():
-                before = fleet.cpu()
-                created, revoked = fleet.spread(plan.spread_rate, plan.spread_seconds, revoke_every=50)
-                cores = (fleet.cpu() - before) / 1e9 / plan.spread_seconds
-                values = percentile(created, 0.5), percentile(created, 0.99), percentile(revoked, 0.99)
-                found.setdefault(who, []).append(values)
-                bench.say(f"round {turn + 1}  {who:<6} {plan.spread_rate:,}/s: readable p50 {values[0]:.2f} ms, p99 "
-                          f"{values[1]:.2f} ms, revoked p99 {values[2]:.2f} ms, {cores:.2f} cores")
-    finally:
-        for fleet in fleets.values():
-            fleet.stop()
+    highest = highest_rates(bench, fleets, plan.burst, ROUNDS)
+    rate, rounds = sustained(bench, fleets, highest, plan.spread_seconds, ROUNDS, revoke_every=50)
+    found = {}
+    for who, fleet in fleets.items():
+        fleet.stop()
+        values = [(percentile(made, 0.5), percentile(made, 0.99), percentile(ended, 0.99)) for made, ended in rounds[who]]
+        found[who] = tuple(map(statistics.median, zip(*values)))
+    return highest, rate, found
+
+
+def spreads_by_nodes(bench, plan):
     for count in plan.grow_nodes:
-        for who, make in (("kith", Fleet), (PEER, RedisFleet)):
-            fleet = make(bench, f"{who.lower()}-of{count}-", count)
-            try:
-                fleet.spread(plan.grow_rate, 1)
-                created, _ = fleet.spread(plan.grow_rate, plan.grow_seconds)
-                values = percentile(created, 0.5), percentile(created, 0.99)
-                bench.say(f"{count:>2} nodes  {who:<6} {plan.grow_rate:,}/s: p50 {values[0]:.2f} ms, p99 "
-                          f"{values[1]:.2f} ms")
-            finally:
-                fleet.stop()
-            for part, value in zip((50, 99), values):
-                bench.point(f"readable everywhere, p{part}, {plan.grow_rate:,}/s", "ms", "nodes", who, count, value)
-    return {who: tuple(map(statistics.median, zip(*values))) for who, values in found.items()}
+        fleets = {"kith": Fleet(bench, f"kith-of{count}-", count), PEER: RedisFleet(bench, f"redis-of{count}-", count)}
+        highest = highest_rates(bench, fleets, plan.burst, 1)
+        rate, rounds = sustained(bench, fleets, highest, plan.grow_seconds, 1)
+        for who, fleet in fleets.items():
+            fleet.stop()
+            (created, _), = rounds[who]
+            bench.point("writes that reach all nodes", "1/s", "nodes", who, count, highest[who])
+            for part in (50, 99):
+                bench.point(f"readable everywhere, p{part}, sustained rate", "ms", "nodes", who, count,
+                            percentile(created, part / 100))
+        bench.point("writes that reach all nodes", "1/s", "nodes", "sustained rate", count, rate)
 
 
 # ---------------------------------------------------------------- restarts
@@ -279,7 +276,8 @@ def kith_endpoint(bench, names, prefix):
         config["health"] = {"heartbeat": {"disabled": True}}
         config["caches"] = [{"name": "shared", "type": "cluster", "cluster": {"name": "main", "maxMemoryMiB": 1024},
                              "endpoint": {"address": f"127.0.0.1:{ports[node.name]}"}}]
-    cluster = Cluster(bench.run, bench.program("kith"), names=names, customize=customize, prefix=prefix).start()
+    cluster = Cluster(bench.run, bench.program("kith"), names=names, customize=customize, prefix=prefix,
+                      level=bench.level).start()
     return Served("kith", ports[names[0]], [node.process for node in cluster.nodes]), cluster.stop
 
 
@@ -326,15 +324,19 @@ def measure(bench):
     plan = Small if bench.small else Full
     if bench.small:
         bench.say(f"small: {plan.steps[-1]:,} sessions at most, whatever a row is called")
-    fill, spread = fill_up(bench, plan), spreads(bench, plan)
+    fill, (highest, rate, spread) = fill_up(bench, plan), spreads(bench, plan)
+    spreads_by_nodes(bench, plan)
     restart, asked = restarts(bench, plan), endpoint(bench, plan)
 
     def both(what):
         return fill["kith", what], fill[PEER, what]
-    rows = [row("overhead_bytes_per_session", "B", *both("bytes"), limit=96)]
+    rows = [row("overhead_bytes_per_session", "B", *both("bytes"), limit=96),
+            row("highest_replicated_writes_per_s", "1/s", highest["kith"], highest[PEER], better="higher",
+                peer_name=ONE_REPLICA),
+            row("sustained_writes_per_s", "1/s", rate, 0, better="higher", peer_name="none")]
     for at, (name, limit) in enumerate((("write_to_readable_everywhere_p50_ms", 0.7),
                                         ("write_to_readable_everywhere_p99_ms", 5), ("revocation_p99_ms", 10))):
-        rows.append(row(name, "ms", spread["kith"][at], spread[PEER][at], limit=limit, peer_name="Redis, WAIT 1"))
+        rows.append(row(name, "ms", spread["kith"][at], spread[PEER][at], limit=limit, peer_name=ONE_REPLICA))
     for what in ("originate", "apply"):
         rows.append(row(f"{what}_per_core_per_s", "1/s", *(1e9 / ns for ns in both(what)), better="higher"))
     rows += [row("read_per_core_per_s", "1/s", 1e9 / fill["kith", "read"], 1e6 / asked[PEER, "get", "scattered"],

@@ -89,6 +89,7 @@ class Stage:
             connectors=[{**connector, **groups}],
             customize=self.customize,
             prefix=prefix,
+            level=bench.level if kith == bench.program("kith") else None,
         )
         self.nodes: list[Node] = self.cluster.nodes[:3]
         self.nodes[0].process.argv[:0] = ["taskset", "-c", str(PROXY_CORE)]
@@ -98,6 +99,7 @@ class Stage:
         config["server"] = {"master_key": MASTER_KEY}
         config["admin"] = {"address": f"127.0.0.1:{self.admin_ports[node.name]}"}
         config["logger"]["level"] = "error"
+        del config["clusters"][0]["discovery"]["static"]["nodes"][3]  # or the others would wait for d
         config["connectors"][0].update(self.recheck)
         if node.name == "d":
             accounts = [{"dn": f"cn=app,ou=services,{BASE}", "password": "a secret of the benchmark"}]

@@ -5,15 +5,16 @@ The proxies have a core of their own; the origin, the identity provider and the 
 import json
 import pathlib
 
+from harness import journey_files
 from harness.browser import Browser
-from harness.cluster import PASSWORD, Cluster
+from harness.cluster import PASSWORD
 from harness.cpu import cpu_ns
 from harness.process import Failure, run_tool, wait_until
 from harness.web_servers import apache, nginx
 
 PROXY_CORE, LOAD_CORE = 1, 0
 E2E = pathlib.Path(__file__).resolve().parent.parent / "tests" / "e2e"
-SECRET = "for-this-benchmark-only"
+SECRET = journey_files.CLIENT_SECRET
 
 KEEP = "keepalive_requests 100000000; keepalive_timeout 600s;"
 
@@ -97,8 +98,10 @@ def resident_bytes(process):
 class Proxy:
     """One that is measured: its processes, its ports, and what a request needs to pass."""
 
-    def __init__(self, name, processes, plain, tls=None, cookie=None):
-        self.name, self.processes, self.plain, self.tls, self.cookie = name, processes, plain, tls, cookie
+    def __init__(self, name, processes, plain, tls=None, cookie=None, fields=None, tls_fields=None):
+        self.name, self.processes, self.plain, self.tls = name, processes, plain, tls
+        self.fields = fields or ({"Cookie": cookie} if cookie else {})
+        self.tls_fields = tls_fields or self.fields
 
     def cpu_seconds(self):
         return sum(map(cpu_seconds, self.processes))
@@ -109,8 +112,9 @@ class Proxy:
     def url(self, path="/page", tls=False):
         return f"https://localhost:{self.tls}{path}" if tls else f"http://localhost:{self.plain}{path}"
 
-    def headers(self):
-        return [f"Cookie: {self.cookie}"] if self.cookie else []
+    def headers(self, tls=False):
+        fields = {"Host": f"localhost:{self.tls if tls else self.plain}", **(self.tls_fields if tls else self.fields)}
+        return [f"{name}: {value}" for name, value in fields.items()]
 
 
 class Stage:
@@ -123,9 +127,11 @@ class Stage:
         self._certificate()
         self._start_origin()
         self.nginx, self.haproxy = self._start_nginx(), self._start_haproxy()
-        apache, kith = self.run.ports.next(), self.run.ports.next()
-        self._start_idp({"apache": apache, "kith": kith})
-        self.kith, self.apache = self._start_kith(kith), self._start_apache(apache)
+        profile = {"certFile": str(self.run.dir / "front.crt"), "keyFile": str(self.run.dir / "front.key"),
+                   "minVersion": "1.3"}
+        apache, plain, tls = self.run.ports.next(), self._protect(), self._protect(name="tls", tls=profile)
+        self._start_idp({"apache": [f"http://localhost:{apache}"], "kith": [plain.origin, tls.origin]})
+        self.kith, self.apache = self._start_kith(plain, tls), self._start_apache(apache)
 
     def answered(self):
         """How many requests the origin has had."""
@@ -165,37 +171,23 @@ class Stage:
         self._wait(plain, "HAProxy")
         return Proxy("HAProxy", [process], plain, tls)
 
-    def _start_idp(self, ports):
+    def _start_idp(self, origins):
         clients = self.run.path("clients.json", json.dumps([{
-            "client_id": name, "client_secret": SECRET, "redirect_uris": [f"http://localhost:{port}/oidc/callback"],
-            "grant_types": ["authorization_code"], "response_types": ["code"]} for name, port in ports.items()]))
+            "client_id": name, "client_secret": SECRET, "redirect_uris": [f"{one}/oidc/callback" for one in own],
+            "grant_types": ["authorization_code"], "response_types": ["code"]} for name, own in origins.items()]))
         idp = self._process("idp", ["node", E2E / "idp.js", self.idp_port, clients], LOAD_CORE, cwd=E2E)
         wait_until(lambda: "listening" in idp.log_text() or not idp.alive(), 30, idp.tail)
 
-    def _start_kith(self, port):
-        """Two nodes of a cluster, since a front speaks HTTP or TLS; who has logged in at one is known at the other."""
-        connector = {"name": "corp", "type": "oidc", "oauthClientID": "kith", "oauthClientSecret": "<client-secret>",
-                     "oidcWellKnownURL": f"http://127.0.0.1:{self.idp_port}/.well-known/openid-configuration",
-                     "oauthLoginRedirect": {"urls": [f"http://localhost:{port}/oidc/callback"]},
-                     "scopes": "openid profile email"}
+    def _protect(self, *flags, **options):
+        issuer, upstream = f"http://127.0.0.1:{self.idp_port}", f"http://127.0.0.1:{self.origin_port}"
+        node = journey_files.protect(self.run, self.bench.program("kith"), issuer, upstream, *flags, **options)
+        return node.pin(PROXY_CORE)
 
-        def customize(config, node):
-            if node.name == "tls":
-                config["tls"] = {"front": {"certFile": str(self.run.dir / "front.crt"),
-                                           "keyFile": str(self.run.dir / "front.key"), "minVersion": "1.3"}}
-                config["http"]["tls"] = "front"
-        cluster = Cluster(self.run, self.bench.program("kith"), names=("plain", "tls"), connectors=[connector],
-                          upstream=f"http://127.0.0.1:{self.origin_port}", origin=f"http://localhost:{port}",
-                          secrets={"client-secret": SECRET}, customize=customize)
-        cluster.plain.http_port = port
-        for node in cluster.nodes:
-            node.process.argv[:0] = ["taskset", "-c", str(PROXY_CORE)]
-            node.start(ready=False)
-        for node in cluster.nodes:
-            node.wait_log("ready: caught up")
-        cluster.plain.wait_status("up")  # its loops may hear of it a moment later
-        return Proxy("kith", [node.process for node in cluster.nodes], port, cluster.tls.http_port,
-                     self._log_in(port))
+    @staticmethod
+    def _start_kith(plain, tls):
+        """Two nodes, since a front speaks HTTP or TLS."""
+        return Proxy("kith", [plain.process, tls.process], plain.http_port, tls.http_port,
+                     fields=plain.start().sign_in("/page"), tls_fields=tls.start().sign_in("/page"))
 
     def _start_apache(self, port):
         """Apache with mod_auth_openidc, its sessions in Redis: what the same job is often done with today."""

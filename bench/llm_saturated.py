@@ -8,9 +8,9 @@ from collections.abc import Callable
 from typing import Any
 
 from bench_mcp import LOAD_CORE, PEER, PROXY_CORE, start_nginx
-from harness.admin import EnvironmentNode
 from harness.cpu import cpu_ns
-from harness.model_gateway import PATHS, start_gateway
+from harness.journey_files import JourneyNode, grow, models
+from harness.model_gateway import PATHS
 from harness.process import Failure, Process, run_tool, wait_until
 
 Json = dict[str, Any]
@@ -71,10 +71,13 @@ class Target:
         return float(used / int(served[1]) / 1000)
 
 
-def start_pinned(bench: Any, names: str, provider_port: int) -> list[EnvironmentNode]:
+def start_pinned(bench: Any, names: str, provider_port: int) -> list[JourneyNode]:
+    """One node for each letter."""
     provider = {"type": "openai", "api_key": "none", "dialects": ["chat"], "models": [MODEL]}
     provider["base_url"] = f"http://127.0.0.1:{provider_port}/v1"
-    nodes = start_gateway(bench.run, bench.program("kith"), names, {"workers": 1, "providers": {"openai": provider}})
+    first = models(bench.run, bench.program("kith"), names).add({"workers": 1}).start()
+    first.apply({"providers": {"openai": provider}})
+    nodes = grow(first, len(names)) if len(names) > 1 else [first]
     for node in nodes:
         run_tool(["taskset", "-a", "-p", "-c", PROXY_CORE, node.process.pid])
     nodes[0].api.call("PUT", "/budgets/monthly", {"amount": 10**8})
@@ -82,13 +85,13 @@ def start_pinned(bench: Any, names: str, provider_port: int) -> list[Environment
     return nodes
 
 
-def with_key(bench: Any, nodes: list[EnvironmentNode], user_path: str) -> Target:
+def with_key(bench: Any, nodes: list[JourneyNode], user_path: str) -> Target:
     key = {"name": user_path, "user_path": user_path, "rate_limits": {"requests_per_minute": 10**8}}
     value = nodes[0].api.call("POST", "/auth-keys", key)["value"]
-    return Target(bench, [node.process for node in nodes], nodes[0].api.port, value)
+    return Target(bench, [node.process for node in nodes], nodes[0].http_port, value)
 
 
-def check_usage(node: EnvironmentNode, *targets: Target) -> None:
+def check_usage(node: JourneyNode, *targets: Target) -> None:
     """The figures count only if every call was recorded. wrk does not count the calls that it leaves at its end."""
     served = sum(target.served for target in targets)
     wait_until(lambda: node.api.get("/usage/summary")["total_requests"] >= served, 30, f"{served} records", 0.5)

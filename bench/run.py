@@ -34,6 +34,7 @@ sys.path[:0] = [str(HERE), str(ROOT / "tools")]
 
 import growth  # noqa: E402
 from harness import process  # noqa: E402
+from harness.levels import newest_level  # noqa: E402
 
 
 class Bench:
@@ -52,6 +53,11 @@ class Bench:
 
     def program(self, name):
         return self.programs / name
+
+    @property
+    def level(self) -> str:
+        """For nodes that are of no journey (harness/journey_files.py)."""
+        return newest_level(self.program("kith"))
 
     @staticmethod
     def say(text):
@@ -188,7 +194,10 @@ def table(rows: list[dict], titles: dict[str, str]) -> list[str]:
 
 
 def origin(rows: list[dict]) -> str:
-    return f"on {rows[0]['date']} at commit {rows[0]['commit']} ({rows[0]['machine']})"
+    files = "with files that did not set `compatibility`"
+    if "compatibility" in rows[0]:
+        files = "at its newest compatibility level, with the files of `kith init` wherever they fit"
+    return f"on {rows[0]['date']} at commit {rows[0]['commit']} ({rows[0]['machine']}), {files}"
 
 
 def part(name: str, rows: list[dict], usual_origin: str) -> str:
@@ -252,6 +261,7 @@ def main():
     with process.Run() as run:
         try:
             bench = Bench(run, chosen.bin.resolve(), chosen.small)
+            common["compatibility"] = bench.level
             rows = [complete(row, common) for row in module.measure(bench)]
         except process.Failure as problem:
             print(f"{problem}\n{run.tails()}", file=sys.stderr)

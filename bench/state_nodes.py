@@ -9,6 +9,7 @@ from harness.process import Failure
 SIZE = 512  # bytes of a session's body
 KEY = 32    # and of its key
 REVOKE_AFTER = 300  # writes, in state_node.cpp
+IN_FLIGHT = 128  # writes; redis_load.cpp has as many connections
 
 
 class StateNode(BareNode):
@@ -32,15 +33,13 @@ class Fleet:
         self.nodes = [first]
         self.next, self.held = 0, 0  # the number of the next session; how many there are
         self.joined = 0
+        self.overtime = 0.0  # seconds by which the last spread() took longer than its rate allows
         for index in range(1, count):
             self.nodes.append(StateNode(bench, f"{prefix}{index}", [first]).start())
         self.settle()
 
     def settle(self):
         settle(self.nodes)
-
-    def cpu(self):
-        return sum(node.cpu() for node in self.nodes)
 
     def everywhere(self, sessions):
         for node in self.nodes:
@@ -68,6 +67,23 @@ class Fleet:
         self.settle()
         return status["ready_after"], heap
 
+    def burst(self, count):
+        """Writes a second, when all nodes make them without a pause and each waits until all have it."""
+        each = count // len(self.nodes)
+        for index, node in enumerate(self.nodes):
+            node.create(self.next + index * each, each, level="all", at_once=(IN_FLIGHT + index) // len(self.nodes))
+        seconds = self._wait_done()
+        self.next += len(self.nodes) * each
+        self.held += len(self.nodes) * each
+        return len(self.nodes) * each / seconds
+
+    def _wait_done(self, at_level=True):
+        """The seconds that the slowest node took."""
+        answers = [node.answer() for node in self.nodes]
+        for answer in answers:
+            self.expect_done(answer, at_level)
+        return max(answer["ns"] for answer in answers) / 1e9
+
     def spread(self, rate, seconds, revoke_every=0):
         """Writes at all nodes, `rate` a second together: ([ms until readable at all others], [... revoked])."""
         ids = [node.status() for node in self.nodes]
@@ -79,8 +95,7 @@ class Fleet:
         each = int(rate * seconds / len(self.nodes))
         for index, node in enumerate(self.nodes):
             node.create(self.next + index * each, each, rate // len(self.nodes), revoke_every=revoke_every)
-        for node in self.nodes:
-            self.expect_done(node.answer(), at_level=False)
+        self.overtime = self._wait_done(at_level=False) - each / (rate // len(self.nodes))
         self.next += len(self.nodes) * each
         revoked = sum(number % revoke_every == 0 for number in range(REVOKE_AFTER + 1, each)) if revoke_every else 0
         self.held += len(self.nodes) * (each - revoked)

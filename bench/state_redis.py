@@ -94,15 +94,13 @@ class RedisFleet:
         self.bench, self.prefix = bench, prefix
         self.next, self.held = 0, 0  # the number of the next key; how many there are
         self.joined = 0
+        self.overtime = 0.0  # as that of a Fleet
         self.primary = Redis(bench, f"{prefix}0").start()
         self.primary.wait_holds(0)
         self.replicas = [Redis(bench, f"{prefix}{index}", self.primary).start() for index in range(1, count)]
         for replica in self.replicas:
             replica.wait_holds(0)
         self.used_empty = self.used()
-
-    def cpu(self):
-        return sum(one.cpu() for one in (self.primary, *self.replicas))
 
     def used(self):
         """What it has allocated, without the buffers of replication."""
@@ -131,6 +129,12 @@ class RedisFleet:
         shutil.rmtree(replica.directory)
         return after
 
+    def burst(self, count):
+        """Writes a second, when all are due at once."""
+        rate = 2**30
+        created, _ = self.spread(rate, count / rate)
+        return len(created) / self.overtime
+
     def spread(self, rate, seconds, revoke_every=0):
         """([ms until the replicas have it], [... deleted])."""
         count = int(rate * seconds)
@@ -139,6 +143,7 @@ class RedisFleet:
                                       revoke_every).splitlines():
             ns, revoked = map(int, line.split())
             found[revoked].append(ns / 1e6)
+            self.overtime = ns / 1e9
         self.next += count
         self.held = int(self.primary.ask("DBSIZE").removeprefix(":"))
         return found

@@ -60,6 +60,14 @@ class BenchmarksPage(unittest.TestCase):
         self.assertEqual(page.count("0123456789ab"), 1)
         self.assertIn("Unless a part says otherwise, its figures were measured", page)
 
+    def test_figures_from_files_without_a_level_do_not_pass_for_those_of_the_newest(self):
+        self.row.pop("compatibility", None)
+        self.store("edge", commit="0123456789ab")
+        self.store("regions", name="local_request_p99_ms", commit="ba9876543210", compatibility="0.5")
+        page, _ = self.rewrite()
+        self.assertRegex(page, r"0123456789ab .*, with files that did not set `compatibility`")
+        self.assertRegex(page, r"ba9876543210 .*, at its newest compatibility level")
+
     def test_the_page_and_the_charts_show_no_goal(self):
         page, _ = self.rewrite()
         for text in (page, *(chart.read_text() for chart in self.results.glob("*.svg"))):
