@@ -66,6 +66,7 @@ SEARCHES = {
     "rotate master key": "guides/rotate-keys",
     "audit log": "guides/control-plane",
     "which ports to open": "guides/discovery",
+    "put an app behind login": "guides/applications",
 }
 
 
