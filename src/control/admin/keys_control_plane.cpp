@@ -194,13 +194,13 @@ Keys<StorageBlock> storage_block_keys() {
   using config::key;
   return {
       config::fixed_word<StorageBlock>("type", "sqlite", "Each node has a SQLite database of its own."),
-      group<StorageBlock>("sqlite", "The durable copy of the rows, and the audit log.",
+      group<StorageBlock>("sqlite", "The durable copy of the records, and the audit log.",
                           {key("path", &StorageBlock::path, config::path_of(false, 4000),
                                "The node's database; its folder is created. By default data/NAME.db beside "
                                "the configuration NAME.yaml, and /var/lib/kith/NAME.db for one in /etc/kith. "
                                "In a cluster the node_id is added to the name.")}),
       group<StorageBlock>(
-          "cluster", "The cluster that shares the rows.",
+          "cluster", "The cluster that shares the records.",
           {key("name", &StorageBlock::cluster, config::name("the name of a cluster"),
                "By default that of the cluster block, else the only one of clusters, else that of "
                "the sessions.")}),
@@ -209,7 +209,7 @@ Keys<StorageBlock> storage_block_keys() {
           {key("current", &StorageBlock::key, config::random_key(),
                "Seals what is written. By default a key is derived from server.master_key."),
            key("old", &StorageBlock::old_keys, config::list(config::random_key(), "a list of such keys"),
-               "Unseal what was written before.")}),
+               "Former keys, which decrypt earlier data.")}),
       key("audit_retention", &StorageBlock::audit_retention, config::duration(),
           "How long entries of the audit log are kept. 0s keeps them for ever."),
       config::optional_key(
@@ -252,11 +252,10 @@ config::Keys<ControlPlaneConfig> control_plane_keys() {
     next.server.port = running.server.port;
     if (running.server.master_key.empty()) next.server.master_key = {};
   };
-  return {
-      std::move(cluster), std::move(server),
-      config::group<Config>("storage", "Where auth keys, models and the other administrative rows are kept.",
-                            config::of(&Config::storage, storage_block_keys()))
-          .needs_restart(&Config::storage, &Config::enabled, &Config::failover)};
+  return {std::move(cluster), std::move(server),
+          config::group<Config>("storage", "Where API keys, models and the other records are stored.",
+                                config::of(&Config::storage, storage_block_keys()))
+              .needs_restart(&Config::storage, &Config::enabled, &Config::failover)};
 }
 
 config::Keys<AdminAccess> access_keys() {
@@ -278,7 +277,7 @@ config::Keys<AdminAccess> access_keys() {
           "roles", "The values of the claim that grant each role.",
           {key("admin", &AdminAccess::admins, values, "May do everything."),
            key("operator", &AdminAccess::operators, values,
-               "May change rows other than providers, end sessions and empty caches."),
+               "May change most records, revoke sessions and empty caches."),
            key("viewer", &AdminAccess::viewers, values, "May read, except for exports and cached values.")})};
 }
 

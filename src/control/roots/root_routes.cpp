@@ -86,7 +86,7 @@ runtime::Task<void> reseal_all(admin::RouteTable& table, const RootControl& cont
     if (reply.status != 200) {
       body["warnings"].as_array().emplace_back(
           value.name + " are not sealed anew: " + std::string(find_string(reply.body, "error")) +
-          ". Mend that, then run `kith admin reseal`");
+          ". Fix that, then run `kith admin reseal`");
       waiting_for.insert(control.plane->node_id());
       continue;
     }
@@ -118,7 +118,7 @@ runtime::Task<admin::ControlReply> replace_roots(admin::RouteTable& table, RootC
         in_words(*replaced));
   if (control.plane != nullptr && control.roots.is_seal_waiting_for_disk()) {
     reply.body["warnings"].as_array().emplace_back(
-        "credentials are not sealed anew, since no disk has taken the new root. Mend the state folder, "
+        "credentials are not sealed anew, since no disk has taken the new root. Fix the state folder, "
         "replace "
         "the roots again if the node has restarted, and run `kith admin reseal`");
     waiting_for.insert(control.plane->node_id());

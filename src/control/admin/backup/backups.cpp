@@ -34,7 +34,7 @@ constexpr metrics::WarningKind kBackupFolderUnwritable{
     "ReadWritePaths= with systemctl edit kith."};
 constexpr metrics::WarningKind kBackupFailing{
     "backup_failing", metrics::Severity::warning,
-    "Mend the cause, such as a full disk. The warning ends with this node's next backup."};
+    "Fix the cause, such as a full disk. The warning ends with this node's next backup."};
 constexpr metrics::WarningKind kRestoreIncomplete{
     "restore_incomplete", metrics::Severity::critical,
     "Restore the original backup again, or start the node on a sound copy of it."};

@@ -19,7 +19,7 @@ constexpr metrics::WarningKind kFragileLimits{
     "Set llm.limits.shares to true on all nodes, or add a third region, or a third node to a pair."};
 constexpr metrics::WarningKind kShareOutOfReach{
     "llm_limits_share_unreachable", metrics::Severity::warning,
-    "Start these nodes, or mend the network. If they are gone for good, run kith forget for each."};
+    "Start these nodes, or fix the network. If they are gone for good, run kith forget for each."};
 
 }  // namespace
 

@@ -24,7 +24,7 @@ std::span<const metrics::Alarm> gateway_alarms() {
        0,
        "this node reaches no majority for strict limits and budgets, and refuses calls under them",
        {"llm_limits_blocked", metrics::Severity::critical,
-        "Start the other nodes, or mend the network between them. If they are gone for good, run kith "
+        "Start the other nodes, or fix the network between them. If they are gone for good, run kith "
         "forget for each."}},
       {"kith_llm_usage_database_failing",
        0,

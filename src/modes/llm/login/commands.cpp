@@ -104,7 +104,7 @@ std::vector<admin::Command> login_commands() {
            .argument_help = optional_url,
            .run = print_access_token},
           {.name = "logout",
-           .help = "End the login at an LLM gateway, and its tokens",
+           .help = "Log out of an LLM gateway, and revoke the tokens",
            .argument = "url",
            .argument_help = optional_url,
            .flags = {{"--force", "Forget the login even if it cannot be revoked"}},

@@ -576,9 +576,9 @@ void declare_certificate_commands(CLI::App& app, const Declare& command, NodeOpt
 }
 
 void declare_root_commands(CLI::App& app, const Declare& command, NodeOptions& options, NodeCommands& node) {
-  CLI::App* roots = add_group(app, "roots", "List the root secrets, or replace them after a leak");
-  CLI::App* list = command(*roots, "list", "List the root secrets by name", [&] { return node.list_roots(); });
-  CLI::App* replace = command(*roots, "replace", "Replace the root secrets on every node",
+  CLI::App* roots = add_group(app, "roots", "List the internal keys, or replace them after a leak");
+  CLI::App* list = command(*roots, "list", "List the internal keys by name", [&] { return node.list_roots(); });
+  CLI::App* replace = command(*roots, "replace", "Replace the internal keys on every node",
                               [&] { return node.replace_roots(); });
   CLI::Option* now = replace->add_flag(
       "--now", options.at_once, "End the old ones at once, with all cookies, tokens and registered clients");
@@ -630,10 +630,10 @@ void declare_answers(CLI::App& app, const Declare& command, NodeOptions& options
       command(app, "acknowledge", "Dismiss the warnings about incidents", [&] { return node.acknowledge(); });
   CLI::Option* code = acknowledge->add_option("code", options.code, "The warning's code, as in kith status");
   acknowledge->add_flag("--all", options.all_incidents, "Acknowledge every incident")->excludes(code);
-  CLI::App* found = command(app, "found", "Begin a new cluster although not all expected nodes are there",
+  CLI::App* found = command(app, "found", "Bootstrap a new cluster with fewer nodes than expected",
                             [&] { return node.found(); });
   CLI::App* serve_alone =
-      command(app, "serve-alone", "Let a node serve although most nodes have fallen silent",
+      command(app, "serve-alone", "Let a node serve although most nodes are unreachable",
               [&] { return node.serve_alone(); });
   for (CLI::App* sub : {acknowledge, found, serve_alone}) add_node_options(*sub, options);
 }
@@ -645,7 +645,7 @@ void declare_admin(CLI::App& app, const Declare& command, NodeOptions& options, 
   admin->add_option("-d,--data", options.admin.data, "The body: JSON, @FILE, or - for standard input");
   admin->add_flag("--overwrite", options.admin.overwrite, "Let an import replace later edits");
   admin->add_flag("--dry-run", options.admin.is_dry_run, "Let apply only show the difference");
-  admin->add_flag("--prune", options.admin.prunes, "Let apply end the rows that its file does not name");
+  admin->add_flag("--prune", options.admin.prunes, "Let apply delete the records that its file lacks");
   admin->add_flag("-y,--yes", options.admin.is_confirmed, "Let apply go on without a question");
   add_node_options(*admin, options);
   admin
@@ -665,9 +665,9 @@ void declare_backup_commands(CLI::App& app, const Declare& command, NodeOptions&
                               [&] { return node.restore(); });
   restore->add_option("file", options.file, "The backup, or - for standard input")->required();
   restore->add_flag("--dry-run", options.is_dry_run, "Check the file and report, but change nothing");
-  restore->add_flag("--overwrite", options.overwrites, "Also undo later edits and deletions of rows");
+  restore->add_flag("--overwrite", options.overwrites, "Also undo later edits and deletions of records");
   restore->add_option("--key-file", options.key_file, "A file with keys of the backup's time, one on each line");
-  restore->add_flag("--skip-sealed", options.skips_sealed, "Go on without what no key opens");
+  restore->add_flag("--skip-sealed", options.skips_sealed, "Skip the data that no key decrypts");
   restore->add_flag("--rehearsal", options.is_rehearsal,
                     "Make a copy for tests, which cannot disturb the original or its users");
   restore->add_flag("--any-region", options.takes_any_region,

@@ -17,8 +17,8 @@ constexpr HelpTopic kHelpTopics[] = {
     {"First steps", "demo init start run bridge"},
     {"Configuration", "validate explain config hook policy keygen hash-password"},
     {"A running node", "status acknowledge health monitor reload restart leave debug"},
-    {"The cluster",
-     "members join-token join found forget serve-alone failover roots certificates backup restore upgrade"},
+    {"Maintenance", "backup restore upgrade certificates roots"},
+    {"The cluster", "members join-token join found forget serve-alone failover"},
     {"People and their access", "users sessions admin cache"},
     {"Using a gateway", "login token logout"}};
 
@@ -26,7 +26,7 @@ constexpr const char* kHelpExamples = R"(Examples:
   kith demo                                  Try three nodes on this machine
   kith init --ask --start                    Write a first configuration, and run it
   kith explain https://wiki.example.test/    See which rule decides a request
-  kith users disable ann                     End a user's access on every node
+  kith users disable ann                     Revoke a user's access on every node
   kith help users disable                    Show the options of a command)";
 
 // What other programs call our commands.

@@ -15,7 +15,7 @@ constexpr metrics::WarningKind kDiskSlow{"disk_slow", metrics::Severity::warning
                                          "Move the state folder to a faster volume."};
 constexpr metrics::WarningKind kCutOff{
     "node_cut_off", metrics::Severity::critical,
-    "Mend the network, or start the other nodes. Run kith serve-alone only if they have stopped."};
+    "Fix the network, or start the other nodes. Run kith serve-alone only if they have stopped."};
 constexpr Duration kOfferLeadAgain = 2s;
 
 // The cluster that logins depend on. Any other one fails alone.

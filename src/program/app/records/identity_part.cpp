@@ -23,13 +23,13 @@ constexpr Duration kSpreadGenerationTimeout = 5s;
 constexpr auto kFoundedTogether = 10s;  // clusters that meet this early have only started side by side
 
 constexpr metrics::WarningKind kAwaitsFounders{"cluster_not_founded", metrics::Severity::critical,
-                                               "Start the other nodes, or mend the network. Run kith found "
+                                               "Start the other nodes, or fix the network. Run kith found "
                                                "only if no other node has the cluster's state."};
 constexpr metrics::WarningKind kFoundedAlone{
     "cluster_founded_alone", metrics::Severity::warning,
     "Start the other nodes, or run kith found if this is the whole cluster. Set expectedNodes."};
 constexpr metrics::WarningKind kJoinUnsaved{"cluster_join_unsaved", metrics::Severity::critical,
-                                            "Mend the node's disk. If the warning stays, restart the node "
+                                            "Fix the node's disk. If the warning stays, restart the node "
                                             "while a member is ready."};
 constexpr metrics::WarningKind kClustersMerged{
     "clusters_merged", metrics::Severity::warning,

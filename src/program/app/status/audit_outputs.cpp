@@ -18,10 +18,10 @@ using LogEvents = std::vector<telemetry::LogEvent>;
 constexpr Duration kShipAuditEvery = 250ms, kLongestAuditBackoff = 30s, kLastAuditShipment = 2s;
 constexpr metrics::WarningKind kAuditOutputLags{
     "audit_output_failing", metrics::Severity::warning,
-    "Mend the output under telemetry.audit. The node then sends the entries that have waited."};
+    "Fix the output under telemetry.audit. The node then sends the entries that have waited."};
 constexpr metrics::WarningKind kAuditRejected{
     "audit_entries_rejected", metrics::Severity::warning,
-    "Get the entries with kith admin audit, mend the collector, and run kith acknowledge."};
+    "Get the entries with kith admin audit, fix the collector, and run kith acknowledge."};
 
 class AuditOutputs final : public part::Part {
  public:

@@ -46,14 +46,14 @@ constexpr std::array<metrics::Alarm, 5> kNodeAlarms = {{
 }};
 constexpr metrics::WarningKind kNotReady{
     "node_not_ready", metrics::Severity::critical,
-    "Mend the cause that the status names: a key, the admission, the clock or the network."};
+    "Fix the cause that the status names: a key, the admission, the clock or the network."};
 constexpr metrics::WarningKind kUnreachable{"member_unreachable", metrics::Severity::warning,
                                             "Check that member, and the network on the way to it."};
 constexpr metrics::WarningKind kSharedName{"member_name_shared", metrics::Severity::warning,
                                            "Give each node its own node.name, and restart it."};
 constexpr metrics::WarningKind kMissing{
     "member_missing", metrics::Severity::warning,
-    "Start that node, or mend what kith members names, such as the network or a key. If the node is gone for "
+    "Start that node, or fix what kith members names, such as the network or a key. If the node is gone for "
     "good, run kith forget. If you listed it as a seed by hand, remove it there too."};
 constexpr metrics::WarningKind kDegraded{
     "cluster_degraded", metrics::Severity::warning,

@@ -22,9 +22,8 @@ constexpr Duration kRetryLevelAfter = 5s;
 constexpr metrics::WarningKind kLevelsDiffer{
     "compatibility_levels_differ", metrics::Severity::warning,
     "Finish the upgrade, or give all nodes the same compatibility level."};
-constexpr metrics::WarningKind kLevelNotInForce{
-    "compatibility_level_failed", metrics::Severity::warning,
-    "Mend the configuration and reload it, or set compatibility."};
+constexpr metrics::WarningKind kLevelNotInForce{"compatibility_level_failed", metrics::Severity::warning,
+                                                "Fix the configuration and reload it, or set compatibility."};
 
 // Only level 0.2 has a page. So release 0.3.0 restores the backups of every other cluster whole.
 class LevelBackup final : public part::BackupPart {
