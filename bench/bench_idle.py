@@ -26,11 +26,6 @@ FIGURES = {"rss_mib": ("memory", "MiB"), "threads": ("threads", "threads"), "wak
 TITLES = {f"{name}_{figure}": f"{JOURNEYS[name]}: {FIGURES[figure][0]}" for name in JOURNEYS for figure in FIGURES}
 LIMITS = {"protect_rss_mib": 24, "protect_threads": 12} | {f"{name}_wakeups": 10 for name in JOURNEYS if name != "grow"}
 SETTLE_SECONDS = 6
-ROWS = {
-    "providers": {"demo": {"type": "stand-in"}},
-    "auth-keys": {"chatbot": {"user_path": "/support/chatbot"}},
-    "budgets": {"/support/monthly": {"amount": 100}},
-}
 
 
 def start_nodes(bench: Any, issuer: str) -> dict[str, JourneyNode]:
@@ -38,13 +33,12 @@ def start_nodes(bench: Any, issuer: str) -> dict[str, JourneyNode]:
     nodes = {
         "protect": journey_files.protect(run, kith, issuer, upstream),
         "company": journey_files.company(run, kith, upstream, "--client", f"grafana={upstream}/back"),
-        "models": journey_files.models(run, kith),
+        "models": journey_files.models(run, kith, provider="stand-in"),
         "tools": journey_files.tools(run, kith, f"{upstream}/mcp"),
         "grow": journey_files.protect(run, kith, issuer, upstream, name="grow"),
     }
     for node in nodes.values():
         node.add({"workers": 2}).start()
-    nodes["models"].apply(ROWS)
     return nodes | {"grow": journey_files.grow(nodes["grow"])[-1]}
 
 

@@ -1,8 +1,8 @@
 """LLM gateway: CPU for a request and for a chunk, and memory for open streams
 
 Kith checks a key, limits and a budget, and records usage. NGINX parses nothing, LiteLLM 1.82.6 checks only its master
-key, and Portkey 1.15.2 checks no key. The provider is a mock. The first six rows saturate one core; in the others,
-waking up is part of the cost.
+key, and Portkey 1.15.2 checks no key. The provider is a mock. The first rows saturate one core; from "unsaturated"
+on, waking up is part of the cost.
 
 An agent turn has 200 tool calls (251 KiB), and is translated from Messages to chat. A guarded turn also passes
 `pii_redact`. The tenfold turns have 2,000 tool calls, and their peer is Kith with 200.
@@ -10,7 +10,7 @@ An agent turn has 200 tool calls (251 KiB), and is translated from Messages to c
 Details:
 
 The nodes are those of the journeys Models and Grow.
-For the first six rows Kith and NGINX each have one core, and 12 connections of wrk call without a pause. The load and
+For the first rows Kith and NGINX each have one core, and 12 connections of wrk call without a pause. The load and
 the provider, an NGINX with a fixed response, share the other core. Kith also records audit and writes its access log.
 NGINX logs nothing, so these rows compare unlike work.
 
@@ -153,9 +153,9 @@ class Gateway:
 
 
 def start_kith(bench: Any, name: str, provider_port: int) -> tuple[Gateway, Api]:
-    provider = {"type": "openai", "api_key": PROVIDER_KEY, "base_url": f"http://127.0.0.1:{provider_port}/v1"}
-    node = journey_files.models(bench.run, bench.program("kith"), name).start()
-    node.apply({"providers": {"openai": provider | {"models": [MODEL]}}})
+    provider = f"openai,http://127.0.0.1:{provider_port}/v1"
+    node = journey_files.models(bench.run, bench.program("kith"), name, provider, PROVIDER_KEY)
+    node.add({"providers": {"openai": {"models": [MODEL]}}}).start()
     limits = {"requests_per_minute": 10**8, "tokens_per_minute": 10**11}
     key = node.api.call("POST", "/auth-keys", {"name": "bench", "user_path": "/bench", "rate_limits": limits})
     node.api.call("PUT", "/budgets/%2Fbench/monthly", {"amount": 10**6})

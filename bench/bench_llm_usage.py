@@ -87,9 +87,7 @@ def slowest_ms(api: Api, report: str) -> float:
 
 def measure(bench: Any) -> list[dict[str, Any]]:
     keys, counts = (100, (3000, 30_000)) if bench.small else (KEYS, (300_000, 3_000_000))
-    provider = {"type": "openai", "api_key": "none", "base_url": f"http://127.0.0.1:{bench.run.ports.next()}/v1"}
-    node = models(bench.run, bench.program("kith"), "usage").start()
-    node.apply({"providers": {"openai": provider}})
+    node = models(bench.run, bench.program("kith"), "usage", "stand-in").start()
     key_ids = [node.api.call("POST", "/auth-keys", {"name": f"key {number}"})["id"] for number in range(keys)]
     Api(node.http_port, node.api.key).send("POST", "//v1/chat/completions", {})  # the first record makes the file
     node.api.get("/usage/summary")

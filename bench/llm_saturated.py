@@ -23,6 +23,7 @@ TITLES = {
     "agent_turn_guarded_cpu_us": "CPU per guarded turn",
     "agent_turn_translated_10x_cpu_us": "CPU per tenfold agent turn",
     "agent_turn_guarded_10x_cpu_us": "CPU per tenfold guarded turn",
+    "chat_1k_personal_key_cpu_us": "CPU per 1 KiB call, personal key",
 }
 SOURCE_FILE = "".join(f'if (left > {line}) {{ log("row " + title); }}\n' for line in range(25))
 COMPLETION = {
@@ -73,10 +74,8 @@ class Target:
 
 def start_pinned(bench: Any, names: str, provider_port: int) -> list[JourneyNode]:
     """One node for each letter."""
-    provider = {"type": "openai", "api_key": "none", "dialects": ["chat"], "models": [MODEL]}
-    provider["base_url"] = f"http://127.0.0.1:{provider_port}/v1"
-    first = models(bench.run, bench.program("kith"), names).add({"workers": 1}).start()
-    first.apply({"providers": {"openai": provider}})
+    first = models(bench.run, bench.program("kith"), names, f"openai=compatible,http://127.0.0.1:{provider_port}/v1")
+    first.add({"workers": 1, "providers": {"openai": {"models": [MODEL]}}}).start()
     nodes = grow(first, len(names)) if len(names) > 1 else [first]
     for node in nodes:
         run_tool(["taskset", "-a", "-p", "-c", PROXY_CORE, node.process.pid])
@@ -130,6 +129,7 @@ def measure(bench: Any, row: Callable[..., Json]) -> list[Json]:
         node.process.kill()
     one = start_pinned(bench, "w", origin)
     plain, guarded = (with_key(bench, one, path) for path in ("/plain", "/guarded"))
+    personal = Target(bench, plain.processes, plain.port, one[0].invite().personal_key())
     rows = [
         compared("chat_1k", 1.5, plain, "chat", 0),
         clustered,
@@ -137,8 +137,9 @@ def measure(bench: Any, row: Callable[..., Json]) -> list[Json]:
         compared("agent_turn_guarded", 10, guarded, "messages", TURNS),
         grown("agent_turn_translated", plain),
         grown("agent_turn_guarded", guarded),
+        compared("chat_1k_personal_key", 1.6, personal, "chat", 0),
     ]
-    check_usage(one[0], plain, guarded)
+    check_usage(one[0], plain, guarded, personal)
     for process in (one[0].process, *servers):
         process.kill()
     return rows

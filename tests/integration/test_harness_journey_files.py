@@ -38,12 +38,12 @@ class JourneyFiles(ProcessTest):
         self.assertEqual(seen_headers(send(node.address, "GET", "/echo", node.sign_in()))["remote-user"], "alice")
 
     def test_models_serves_a_key_at_a_newcomer(self):
-        first = journey_files.models(self.run_, program().resolve()).start()
-        (key,) = first.apply({"providers": {"demo": {"type": "stand-in"}}, "auth-keys": {"ann": {"user_path": "/a"}}})
+        first = journey_files.models(self.run_, program().resolve(), provider="demo=stand-in").start()
+        key = first.invite().personal_key()
         _, second = journey_files.grow(first, 2)
         answer = Api(second.http_port, key).call("POST", "/" + PATHS["chat"], simple_request("chat", "demo/stand-in"))
         self.assertIn("You wrote: Hi", answer["choices"][0]["message"]["content"])
-        self.assertEqual(second.api.digests()["auth_key"], first.api.digests()["auth_key"])
+        self.assertIn(second.name, second.api.get("/storage")["path"])
 
     def test_tools_serves_an_agent_that_registered_itself(self):
         server = McpServer(self.run_.ports.next())

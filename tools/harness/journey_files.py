@@ -74,8 +74,8 @@ class JourneyNode:
         """The journey Protect has no admin API."""
         return Api(self.admin_port, re.findall(r'master-key: "(.+?)"', (self.folder / "secrets.yaml").read_text())[0])
 
-    def init(self, *flags: str) -> JourneyNode:
-        run_command(self.kith, "init", self.folder, *flags, typed=CLIENT_SECRET + "\n")
+    def init(self, *flags: str, secret: str = CLIENT_SECRET) -> JourneyNode:
+        run_command(self.kith, "init", self.folder, *flags, typed=secret + "\n")
         text = self.config_file.read_text().replace("127.0.0.1:8080", f"127.0.0.1:{self.http_port}")
         self.config_file.write_text(text.replace("127.0.0.1:9900", f"127.0.0.1:{self.admin_port}"))
         return self
@@ -155,6 +155,14 @@ class JourneyNode:
         original = {"X-Original-URL": self.origin.replace("localhost", ASKING_HOST) + path, "X-Original-Method": "GET"}
         return {"Cookie": self.sign_in(path, host=ASKING_HOST)["Cookie"], **original}
 
+    def personal_key(self, user: str = "alice") -> str:
+        """For the LLM gateway: the user makes it on the account page."""
+        headers = {"Content-Type": "application/json", "X-Requested-With": "fetch"}
+        with contextlib.closing(self.browser()) as browser:
+            browser.login("/.kith/account", user, PASSWORD)
+            made = browser.request("POST", "/.kith/account/api/keys", json.dumps({"name": "laptop"}), headers)
+        return str(oidc.succeeded(made)["value"])
+
     def agent_token(self, user: str = "alice") -> str:
         """For the MCP gateway: an agent registers itself, and its user signs in and consents."""
         back, verifier = "http://127.0.0.1/back", secrets.token_urlsafe(32)
@@ -206,9 +214,13 @@ def company(run: Run, kith: pathlib.Path, upstream: str = "", *flags: str, name:
     return node.init("--url", node.origin, "--provider", "own", *app, *flags)
 
 
-def models(run: Run, kith: pathlib.Path, name: str = "models") -> JourneyNode:
-    """Providers, budgets and keys come by apply(). Calls go to `http_port`, and not to the port of `api`."""
-    return JourneyNode(run, kith, name).init()
+def models(run: Run, kith: pathlib.Path, name: str = "models", provider: str = "", key: str = "none") -> JourneyNode:
+    """`provider` is a value of --models. Without one it is the plain file, whose providers and keys come by apply().
+
+    Calls go to `http_port`, and not to the port of `api`."""
+    node = JourneyNode(run, kith, name)
+    flags = ["--url", node.origin, "--models", provider, "--budget", "1000000"] if provider else []
+    return node.init(*flags, secret=key)
 
 
 def tools(run: Run, kith: pathlib.Path, server: str, *flags: str, name: str = "tools") -> JourneyNode:

@@ -267,9 +267,9 @@ def train_reports(admin: Api, call: Callable[[str, str], None]) -> None:
 
 def start_models(node: JourneyNode, mock: ModelProvider) -> list[str]:
     """Returns a key, and one whose calls pass a guardrail."""
-    types = {"openai": "openai", "vllm": "vllm", "claude": "anthropic", "google": "gemini"}
+    types = {"vllm": "vllm", "claude": "anthropic", "google": "gemini"}
     providers = {name: mock.config(kind) for name, kind in types.items()}
-    providers["openai"]["models"] = ["gpt-5"]  # so that a call can name it without its provider
+    node.add({"providers": {"openai": {"models": ["gpt-5"]}}})  # so that a call can name it without its provider
     node.start().apply(
         {"providers": providers, "budgets": {"/name:each/monthly": {"amount": 10**5, "per_key": True}}}
     )
@@ -288,8 +288,8 @@ def train_llm(run: process.Run, kith: pathlib.Path) -> None:
     """Models: a single node, which then grows to three."""
     mock = ModelProvider(run.ports.next())
     mock.default = lambda _: Answer(text=PROSE * 3)
-    node = journey_files.models(run, kith)
-    keys = start_models(node, mock)
+    node = journey_files.models(run, kith, provider=f"openai,{mock.url}/v1", key=mock.api_key)
+    keys, personal = start_models(node, mock), node.invite().personal_key()
 
     def call(count: int, dialect: str, body: Json, key: str = keys[0]) -> None:
         headers = {"Authorization": f"Bearer {key}", "Content-Type": "application/json"}
@@ -298,7 +298,7 @@ def train_llm(run: process.Run, kith: pathlib.Path) -> None:
         load(run, count, node.origin + PATHS[dialect], headers, json.dumps(body, ensure_ascii=False))
         mock.requests.clear()
 
-    call(3000, "chat", simple_request("chat", OPENAI, PROSE * 6, max_tokens=300))
+    call(3000, "chat", simple_request("chat", OPENAI, PROSE * 6, max_tokens=300), personal)
     stop([node])
     nodes = journey_files.grow(node.start())
     for model in (OPENAI, CHAT, "gpt-5"):
@@ -327,12 +327,12 @@ def count_idle_nodes(run: process.Run, kith: pathlib.Path) -> None:
     mock, idp = ModelProvider(run.ports.next()), MockProvider(run.ports.next())
     upstream = f"http://127.0.0.1:{run.ports.next()}"
     protect = journey_files.protect(run, kith, idp.realm("staff").url, upstream, name="idle-protect")
-    models = journey_files.models(run, kith, "idle-models")
+    models = journey_files.models(run, kith, "idle-models", f"openai,{mock.url}/v1", mock.api_key)
     for node in (protect, models):
         node.process.env = {"LLVM_PROFILE_FILE": str(kith.with_name(f"{node.name}.profraw"))}
         node.start()
     rows = {"auth-keys": {"first": {"user_path": "/team"}}, "budgets": {"/team/monthly": {"amount": 100}}}
-    models.apply({"providers": {"openai": mock.config("openai", models=["gpt-5"])}, **rows})
+    models.apply(rows)
     time.sleep(3)  # for their timers
     stop([protect, models])
     mock.close()
