@@ -106,6 +106,21 @@ class QuickStarts(TutorialTest):
         self.assertFalse(is_free(8811))
         self.assertIn("stopped the node", self.type(init + "\n"))
 
+    def test_the_shell_gives_a_node_only_the_provider_variables_that_its_file_needs(self):
+        self.take_usual_ports()
+        provider = ModelProvider(self.run_.ports.next())
+        self.addCleanup(provider.close)
+        folder, url = self.enter_empty_folder(), provider.url + "/v1"
+        init = f"kith init --url http://localhost:{self.run_.ports.next()} --models openai,{url} --budget 5"
+        self.type(f"echo {provider.api_key} | {init}\necho 'include: [lab.yaml]' >> kith.yaml\n")
+        lab = {"type": "openai", "base_url": "{{ env.LAB_BASE_URL }}", "api_key": provider.api_key}
+        (folder / "lab.yaml").write_text(json.dumps({"providers": {"lab": lab}}))
+        printed = self.type(f"OPENAI_API_KEY=old VLLM_BASE_URL={url} LAB_BASE_URL={url} kith start\n")
+        self.assertRegex(printed, "ignores this shell's .*OPENAI_API_KEY.*VLLM_BASE_URL")
+        self.assertNotIn("LAB_BASE_URL", printed)
+        providers = json.loads(self.type("kith admin providers get status\n"))["providers"]
+        self.assertEqual({one["name"] for one in providers}, {"lab", "openai"})
+
     def test_tools(self):
         """A client of the harness does what the page has Claude Code do."""
         self.take_usual_ports()

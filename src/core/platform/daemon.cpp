@@ -51,6 +51,7 @@ Result<Daemon> Daemon::start(Options options) {
   if (pid < 0) return system_error(errno, "starting " + options.command.front());
   if (pid > 0) return Daemon(pid, std::move(options.log), log_start);
 
+  for (const std::string& name : options.withheld_variables) ::unsetenv(name.c_str());
   std::vector<char*> arguments(options.command.size() + 1);
   std::ranges::transform(options.command, arguments.begin(), [](std::string& word) { return word.data(); });
   if (detach_with(::open("/dev/null", O_RDONLY), log.get()) && become_daemon_user(options))

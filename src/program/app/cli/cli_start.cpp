@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "platform/command.h"
 #include "platform/daemon.h"
+#include "platform/environment.h"
 #include "platform/handover.h"
 #include "platform/runtime.h"
 #include "platform/system_disk.h"
@@ -49,6 +50,33 @@ Result<void> run_systemctl(const std::string& verb, const std::string& unit) {
   if (result && result->status == 0) return {};
   return Error(Code::io, "`systemctl " + verb + " " + unit + "` failed; see `journalctl -u " + unit + "`\n" +
                              (result ? result->output : std::string(result.error().message())));
+}
+
+bool looks_like_provider_variable(std::string_view name) {
+  return !name.starts_with("KITH_") &&
+         std::ranges::any_of(std::array{"_API_KEY", "_BASE_URL", "_API_VERSION", "_MODELS"},
+                             [name](const char* ending) { return name.ends_with(ending); });
+}
+
+// Such variables win over the file, but a shell has them for its own clients, which may point at this node.
+std::vector<std::string> stray_provider_variables(const Shell& shell, const SourceOptions& source) {
+  const auto load_with_only = [&](const std::string& kept) {
+    config::Surroundings around = shell.around;
+    around.env = [&](const std::string& name) -> std::optional<std::string> {
+      if (name != kept && looks_like_provider_variable(name)) return std::nullopt;
+      return shell.around.env(name);
+    };
+    return load_from_sources(source, around, nullptr);
+  };
+  const Loaded without = load_with_only("");
+  std::vector<std::string> names = platform::variable_names();
+  // A file can need a variable without naming it, as for a secret from env://.
+  std::erase_if(names, [&](const std::string& name) {
+    return !looks_like_provider_variable(name) ||
+           without.config.text.reveal_text().find(name) != std::string::npos ||
+           load_with_only(name).problems.size() < without.problems.size();
+  });
+  return names;
 }
 
 class NodeStarter {
@@ -116,6 +144,10 @@ class NodeStarter {
   Result<void> start_in_background() {
     platform::Daemon::Options options = daemon_options("run", file_, "kith");
     options.runtime_folder = "/run/kith";
+    options.withheld_variables = stray_provider_variables(shell_, source_);
+    if (!options.withheld_variables.empty())
+      shell_.out << "The node follows its file, and ignores this shell's "
+                 << printable(joined(options.withheld_variables)) << ".\n";
     if (!source_.secret_provider.empty())
       options.command.push_back("--secretProvider=" + source_.secret_provider);
     if (source_.verbose) options.command.emplace_back("--verbose");
