@@ -137,6 +137,14 @@ class Protect(InFolder):
         self.assertIn("storage: { keys: { current: <kith.journal-key> } }", self.config.read_text())
         self.assertEqual(self.kith("validate").returncode, 0)
 
+    def test_force_keeps_a_copy_of_each_file_that_it_changes(self):
+        for number in (1, 2):
+            self.config.write_text(f"# edit {number}")
+            self.assertIn(f"kith.yaml.before-{number}; the new one has none", self.init("--force", *GOOGLE, *WIKI))
+        self.init("--force", *GOOGLE, *WIKI)
+        copies = [(copy.read_text(), copy.stat().st_mode & 0o777) for copy in sorted(self.folder.glob("*.before-*"))]
+        self.assertEqual(copies, [("# edit 1", 0o600), ("# edit 2", 0o600)])
+
     def test_bad_values_write_nothing(self):
         for words, reason in [
             ([*URL, *WIKI], "--provider is missing"),

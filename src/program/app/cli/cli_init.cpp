@@ -189,6 +189,18 @@ class FirstSetup {
     return Error(Code::invalid, "these values give no valid configuration, so nothing was written");
   }
 
+  // Only its owner may read the copy, since somebody may have put secrets into the file.
+  Result<void> keep_copy_of_former(const FirstFile& file) {
+    const Result<std::string> former = shell_.files.read(file.path);
+    if (!former || *former == file.text || *former == packaged_config()) return {};
+    int number = 1;
+    const auto copy = [&] { return file.path + ".before-" + std::to_string(number); };
+    while (shell_.files.exists(copy())) ++number;
+    KITH_TRY_VOID(shell_.files.create(copy(), *former, 0600));
+    shell_.out << "kept  the former file as " << copy() << "; the new one has none of its edits or rules\n";
+    return {};
+  }
+
   Result<void> write() {
     std::error_code failed;
     std::filesystem::create_directories(options_.folder, failed);
@@ -198,6 +210,7 @@ class FirstSetup {
     all.insert(all.end(), plan_.other_files.begin(), plan_.other_files.end());
     for (const FirstFile& file : all) {
       std::filesystem::create_directories(std::filesystem::path(file.path).parent_path(), failed);
+      KITH_TRY_VOID(keep_copy_of_former(file));
       KITH_TRY_VOID(shell_.files.write(file.path, file.text, 0644));
       shell_.out << "wrote " << file.path << '\n';
     }
