@@ -73,3 +73,17 @@ class Packaged(ProcessTest):
         first = "kith init first\nsed -i 's/127.0.0.1:/127.0.0.1:1/' first/kith.yaml\nkith start -c first/kith.yaml\n"
         join = "kith join-token --address 127.0.0.1 -c first/kith.yaml | kith join\nkith members"
         self.assertIn("2 members, ready", self.play(f"{SYSTEMD}kith start\n{first}{join}"))
+
+    def test_a_node_with_a_provider_or_with_usage_or_a_stopped_one_needs_force(self):
+        printed = self.play(f"""kith start
+            kith admin providers create name=a type=stand-in
+            {TOOLS} && exit 1
+            key=$(sed -n 's/.*master-key: "\\(.*\\)"/\\1/p' /etc/kith/secrets.yaml)
+            curl -fsS --retry 5 --retry-all-errors --oauth2-bearer $key 127.0.0.1:8080/v1/chat/completions \\
+                --json '{{"model": "stand-in", "messages": [{{"role": "user", "content": "Hi"}}]}}'
+            until kith admin usage get models | grep -q stand-in; do sleep 0.1; done
+            kith admin providers delete a
+            {TOOLS} && exit 1
+            kith leave
+            ! kith join""")
+        self.assertEqual(printed.count("kith.yaml exists"), 3, printed)

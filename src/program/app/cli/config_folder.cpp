@@ -4,6 +4,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <filesystem>
 
@@ -21,6 +23,16 @@ std::string shell_word(const std::string& word) {
   std::string quoted = "'";
   for (const char c : word) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
   return quoted + "'";
+}
+
+bool node_lists_nothing(const std::string& socket, const std::string& path) {
+  std::string list;
+  const auto take = [&list](std::string_view bytes) {
+    list += bytes;
+    return Result<void>();
+  };
+  const Result<ControlAnswer> answer = download_from_node(socket, path, take, 5s);
+  return answer && answer->status == 200 && list.starts_with("[]");
 }
 
 }  // namespace
@@ -45,14 +57,12 @@ bool is_unused_package_config(Shell& shell, const std::string& file) {
       shell.files.exists(cluster_file_of(file)))
     return false;
   // That file is enough for a model gateway whose providers and keys are in the database.
-  std::string list;
-  const auto take = [&list](std::string_view bytes) {
-    list += bytes;
-    return Result<void>();
-  };
-  const Result<ControlAnswer> keys = download_from_node(default_socket(file), "/v1/auth-keys", take, 5s);
-  if (!keys) return keys.error().code() == Code::not_found || keys.error().code() == Code::refused;
-  return keys->status == 200 && list.starts_with("[]");
+  if (!shell.files.exists(kSystemDatabase)) return true;
+  const std::string socket = default_socket(file);
+  const Result<ControlAnswer> status = shell.ask_node(socket, "GET", "/v1/providers/status", 5s);
+  return status && array_at(status->body, "providers").empty() &&
+         std::ranges::all_of(std::array{"/v1/auth-keys", "/v1/providers", "/v1/usage/models?days=3660"},
+                             [&socket](const char* path) { return node_lists_nothing(socket, path); });
 }
 
 Result<void> let_service_read(const std::string& file) {

@@ -8,6 +8,8 @@
 
 namespace kith::app {
 
+inline constexpr const char* kSystemDatabase = "/var/lib/kith/kith.db";
+
 // Whether the file is in /etc/kith, where the packages' service finds it.
 bool is_in_system_folder(const std::string& file);
 
