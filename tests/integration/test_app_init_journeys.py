@@ -17,6 +17,7 @@ from harness.testing import ProcessTest, program, seen_headers
 URL = ["--url", "https://login.example.test"]
 WIKI = ["--app", "wiki.example.test=http://127.0.0.1:3000"]
 GOOGLE = [*URL, "--provider", "google", "--tenant", "example.test", "--client-id", "1234"]
+OIDC = [*URL, "--provider", "oidc", "--issuer", "https://idp.example.test/", "--client-id", "1234"]
 OWN = [*URL, "--provider", "own"]
 TENANT_ID = "0a1b2c3d-0000-4000-8000-000000000001"
 SECRET = 'it is "secret": #1 \\'
@@ -316,10 +317,15 @@ class Models(InFolder):
         self.init("--force", "--ask", typed="\n".join(["models", URL[1], "", "anthropic", "", "50", *[""] * 7]))
         self.assertIn("<anthropic.api-key>", self.config.read_text())
 
+    def test_a_directorys_groups_are_teams_only_if_they_are_named(self):
+        for words, teams in ((OWN, ["*"]), (OIDC, []), ([*OIDC, "--team", "web"], ["web"])):
+            printed = self.init("--force", *words, *self.MODELS)
+            self.assertEqual(self.shown()["llm"]["selfService"]["terms"][0].get("teams", []), teams)
+            self.assertEqual("Without --team" in printed, not teams)
+
     def test_applications_and_tools_go_with_them_behind_each_login(self):
-        oidc = [*URL, "--provider", "oidc", "--issuer", "https://idp.example.test/", "--client-id", "1234"]
         mail = ["--smtp", "smtp.example.test:465", "--mail-from", "login@example.test"]
-        for login in (URL, [*OWN, *mail], GOOGLE, oidc):
+        for login in (URL, [*OWN, *mail], GOOGLE, OIDC):
             with self.subTest(login):
                 self.init("--force", *login, *self.MODELS, *WIKI, *Tools.STDIO)
                 line = '  - { host: ci.other.test, upstream: "http://127.0.0.1:3001", allow: everyone }\n'

@@ -20,8 +20,8 @@ constexpr InitFlag kModelsFlag{
 constexpr InitFlag kBudgetFlag{"--budget", "The US dollars that each person may spend in a month",
                                "Each person's monthly budget in US dollars"};
 constexpr InitFlag kTeamFlag{
-    "--team", "A group that is a team, such as web or 'team-*' (default: all); may be repeated",
-    "If not every group is a team, one that is, such as web or team-*", true};
+    "--team", "A group that is a team, such as web or 'team-*' (own users: all); may be repeated",
+    "A group that is a team, such as web or team-*", true};
 
 bool is_self_hosted_type(std::string_view type) { return type == "ollama" || type == "vllm"; }
 
@@ -69,12 +69,10 @@ Result<std::string> plan_model_key(Interview& interview, FirstSecrets& secrets,
                                   ", or write it to standard input");
 }
 
-const char* source_of_teams(std::string_view connector) {
+const char* source_of_teams(std::string_view connector, bool has_teams) {
   if (connector == "staff") return "A person's group is their team.\n";
   if (connector == "google") return "Google sends no groups, so everybody is in the team /users.\n";
-  if (connector == "oidc")
-    return "A person's group is their team. If your provider sends the claim groups\n"
-           "only for the scope groups, add that to `scopes` in the file.\n";
+  if (!has_teams) return "Without --team, everybody is in the team /users.\n";
   return "A person's group is their team, so let your provider send the claim groups.\n";
 }
 
@@ -97,7 +95,8 @@ Result<std::vector<InitModelProvider>> plan_models(Interview& interview, InitPla
   if (connector != "google") {
     KITH_TRY(teams, interview.collect(kTeamFlag, 0, [](const std::string&) { return Result<void>(); }));
   }
-  if (teams.empty()) teams.emplace_back("*");
+  // Most groups of a directory, such as Domain Users, are no teams.
+  if (teams.empty() && plan.has_own_users) teams.emplace_back("*");
   for (std::string& team : teams) team = yaml_quoted(team);
   plan.blocks += R"yaml(llm:
   limits: { unpricedModels: estimate }
@@ -105,11 +104,11 @@ Result<std::vector<InitModelProvider>> plan_models(Interview& interview, InitPla
     enabled: true
     loginApp: kith-cli
     terms:
-      - { authorization: { allowAll: true }, teams: [)yaml" +
-                 joined(teams) + "], budget: { amount: " + budget + " } }\n";
+      - { authorization: { allowAll: true }, )yaml" +
+                 (teams.empty() ? "" : "teams: [" + joined(teams) + "], ") + "budget: { amount: " + budget + " } }\n";
   plan.before_start += "\nEverybody who can sign in may spend $" + budget +
                        " a month. They get a key and their client's settings at\n  " + plan.url +
-                       "/.kith/account\nor run `kith login " + plan.url + "`. " + source_of_teams(connector);
+                       "/.kith/account\nor run `kith login " + plan.url + "`. " + source_of_teams(connector, !teams.empty());
   plan.after_start.push_back({"To see what each team has spent:", "kith admin usage get teams days=30"});
   return providers;
 }
