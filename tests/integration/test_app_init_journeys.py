@@ -110,6 +110,11 @@ class Protect(InFolder):
         user = browser.get(values["Userinfo URL"], headers={"Authorization": f"Bearer {token}"}).json()
         self.assertEqual((user["email"], len(realm.seen("auth"))), ("alice@example.test", 1))
 
+    def test_clients_behind_a_plain_openid_provider_draw_no_warning(self):
+        for words in (["--client", "grafana=https://grafana.example.test/back"], Tools.STDIO):
+            self.assertIn("add that to `scopes`", self.init("--force", *OIDC, *words))
+            self.assert_all_is_well()
+
     def test_the_certificate_follows_the_applications(self):
         self.init(*GOOGLE, *WIKI, "--acme", AUTHORITY)
         line = '  - { host: ci.other.test, upstream: "http://127.0.0.1:3001", allow: everyone }\n'

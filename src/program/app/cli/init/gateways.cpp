@@ -34,6 +34,7 @@ Result<std::string> plan_gateway_login(Interview& interview, InitPlan& plan, con
 
 Result<void> plan_gateways(Interview& interview, FirstSecrets& secrets, InitPlan& plan, bool has_tools) {
   plan.has_database = true;
+  plan.has_clients = true;
   KITH_TRY(const http::Url url, plan_url(interview, plan));
   KITH_TRY(const std::string connector, plan_gateway_login(interview, plan, url));
   std::vector<InitModelProvider> models;

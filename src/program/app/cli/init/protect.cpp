@@ -103,6 +103,16 @@ constexpr std::array<InitProvider, 4> kInitProviders{{
      "and this post-logout redirect URI:"},
 }};
 
+// Clients may ask Kith for groups, so a connector that leaves its scopes open draws a warning. Keycloak and
+// others refuse a login with the scope groups unless somebody has defined it.
+void name_oidc_scopes(InitPlan& plan) {
+  constexpr std::string_view kKeyBefore = "oauthClientSecret: <oidc.secret>";
+  plan.blocks.insert(plan.blocks.find(kKeyBefore) + kKeyBefore.size(),
+                     ",\n      scopes: openid profile email");
+  plan.before_start +=
+      "\nIf your provider sends groups only for the scope groups, add that to `scopes` in the file.\n";
+}
+
 Result<void> plan_protect(Interview& interview, FirstSecrets& secrets, InitPlan& plan) {
   KITH_TRY(const http::Url url, plan_url(interview, plan));
   KITH_TRY(const std::string type, interview.require(kProviderFlag, check_provider_type));
@@ -135,10 +145,7 @@ Result<void> plan_provider(Interview& interview, InitPlan& plan, const std::stri
            interview.require(kClientIdFlag, [](const std::string&) { return Result<void>(); }));
   const std::string secret_name = type + ".secret";
   // Personal keys outlast a session, so Kith has to notice a leaver. The other types do that by default.
-  // Keycloak and others refuse a login with the scope groups unless somebody has defined it.
-  const char* refresh = plan.has_models && type == "oidc"
-                            ? ",\n      scopes: openid profile email, offlineAccess: { enabled: true }"
-                            : "";
+  const char* refresh = plan.has_models && type == "oidc" ? ", offlineAccess: { enabled: true }" : "";
   plan.blocks = "connectors:\n  - { type: " + type + ", " + keys + ", oauthClientID: " + yaml_quoted(id) +
                 ", oauthClientSecret: <" + secret_name + ">" + refresh + " }\n";
   return {};
@@ -146,6 +153,7 @@ Result<void> plan_provider(Interview& interview, InitPlan& plan, const std::stri
 
 Result<void> plan_client_secret(Interview& interview, FirstSecrets& secrets, InitPlan& plan,
                                 const std::string& type) {
+  if (type == "oidc" && plan.has_clients) name_oidc_scopes(plan);
   const std::string secret_name = type + ".secret";
   KITH_TRY(const std::string secret,
            interview.secret(kClientSecretFlag, "KITH_CLIENT_SECRET", secrets.has(secret_name)));

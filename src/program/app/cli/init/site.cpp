@@ -202,7 +202,9 @@ Result<size_t> plan_site(Interview& interview, FirstSecrets& secrets, InitPlan& 
   KITH_TRY_VOID(interview.collect(kAppFlag, 0, std::bind_front(&SitePlanner::add_proxied, &site)));
   KITH_TRY_VOID(
       interview.collect(kForwardAuthFlag, 0, std::bind_front(&SitePlanner::add_forward_auth, &site)));
-  KITH_TRY_VOID(interview.collect(kClientFlag, 0, std::bind_front(&SitePlanner::add_client, &site)));
+  KITH_TRY(const std::vector<std::string> clients,
+           interview.collect(kClientFlag, 0, std::bind_front(&SitePlanner::add_client, &site)));
+  if (!clients.empty()) plan.has_clients = true;
   if (site.could_use_acme() || !interview.given(kAcmeFlag).empty())
     KITH_TRY_VOID(interview.offer(kAcmeFlag, std::bind_front(&SitePlanner::use_acme, &site)));
   site.finish();
