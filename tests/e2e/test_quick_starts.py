@@ -101,7 +101,7 @@ class QuickStarts(TutorialTest):
             self.assertRegex(printed, rf"(?s){port}.* in use.*{what} did not start.*status 1")
             self.assertTrue(is_free(9900) and is_free(8811))
         self.assertIn("runs in the background", self.type("kith start\n"))
-        self.assertIn("runs already", self.type("kith start\n"))
+        self.assertRegex(self.type("kith start\n"), "(?s)runs already.*bridge anew, run `kith leave`")
         self.type("kith restart\n")
         self.assertFalse(is_free(8811))
         self.assertIn("stopped the node", self.type(init + "\n"))

@@ -87,3 +87,7 @@ class Packaged(ProcessTest):
             kith leave
             ! kith join""")
         self.assertEqual(printed.count("kith.yaml exists"), 3, printed)
+
+    def test_start_adds_the_bridge_to_a_service_that_runs(self):
+        self.play(f"{SYSTEMD}kith start\nrm asked\n{TOOLS}\nkith start")
+        self.assertEqual((self.run_.dir / "asked").read_text(), "enable kith-bridge\nstart kith-bridge\n")

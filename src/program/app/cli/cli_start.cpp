@@ -94,10 +94,7 @@ class NodeStarter {
     if (socket_.empty())
       return Error(Code::not_found,
                    loaded.problems.empty() ? "no configuration" : loaded.problems[0].message);
-    if (!health().empty()) {
-      shell_.out << "Kith runs already. `kith restart" << option_ << "` restarts it.\n";
-      return {};
-    }
+    if (!health().empty()) return attend_to_running_node();
     return is_run_by_systemd(shell_, file_) ? start_units() : start_in_background();
   }
 
@@ -116,6 +113,26 @@ class NodeStarter {
   Result<void> check_serves() const {
     if (const std::string status = health(); status == "up" || status == "standby") return {};
     return Error(Code::unavailable, "the node does not serve yet: `kith status" + option_ + "` says why");
+  }
+
+  // "" if the node has no bridge.
+  std::string bridge_file() const {
+    std::filesystem::path path(file_);
+    if (path.filename() != kLocalConfig) return "";  // the nodes of one folder would share the bridge
+    const std::string file = is_system_ ? kSystemBridgeFile : path.replace_filename("bridge.yaml").string();
+    return shell_.files.exists(file) ? file : "";
+  }
+
+  Result<void> attend_to_running_node() {
+    shell_.out << "Kith runs already. `kith restart" << option_ << "` restarts it.\n";
+    if (bridge_file().empty()) return {};
+    if (is_run_by_systemd(shell_, file_)) {
+      for (const char* verb : {"enable", "start"}) KITH_TRY_VOID(run_systemctl(verb, "kith-bridge"));
+    } else {
+      shell_.out << "To start its stdio bridge anew, run `kith leave" << option_ << "` and `kith start"
+                 << option_ << "`.\n";
+    }
+    return {};
   }
 
   Result<void> start_units() {
@@ -166,10 +183,8 @@ class NodeStarter {
   }
 
   Result<void> start_bridge(const platform::Daemon& node) {
-    std::filesystem::path path(file_);
-    if (path.filename() != kLocalConfig) return {};  // the nodes of one folder would share the bridge
-    const std::string file = is_system_ ? kSystemBridgeFile : path.replace_filename("bridge.yaml").string();
-    if (!shell_.files.exists(file)) return {};
+    const std::string file = bridge_file();
+    if (file.empty()) return {};
     if (!is_trusted_file(file, shell_.around)) {
       shell_.err << "warning: another user can change " << file << ", so run `kith bridge` yourself\n";
       return {};
