@@ -97,7 +97,8 @@ class QuickStarts(TutorialTest):
         init = f"kith init --url http://localhost:{self.run_.ports.next()} --stdio time=cat --start --force"
         for port, what in ((9900, "the node"), (8811, "the stdio bridge")):
             with socket.create_server(("127.0.0.1", port)):
-                printed = self.type(init + " 2>&1 || echo status $?\n")
+                printed = self.type(init + " --invite ann 2>&1 || echo status $?\n")
+            self.assertIn("kith users invite ann --groups admin", printed)
             self.assertRegex(printed, rf"(?s){port}.* in use.*{what} did not start.*status 1")
             self.assertTrue(is_free(9900) and is_free(8811))
         self.assertIn("runs in the background", self.type("kith start\n"))

@@ -128,13 +128,15 @@ class FirstSetup {
       former = load_from_sources(source, shell_.around, nullptr).config;
     KITH_TRY_VOID(write());
     shell_.out << plan_.before_start << '\n';
-    if (former) KITH_TRY_VOID(stop_node(shell_, *former));
-    if (options_.starts) {
-      KITH_TRY_VOID(start_node(shell_, source));
-    } else {
+    Result<void> started = former ? stop_node(shell_, *former) : Result<void>();
+    if (!options_.starts) {
       print_how_to_start();
+    } else if (started) {
+      started = start_node(shell_, source);
     }
-    print_next_steps();
+    if (!started) shell_.out << "The files are written. These steps remain for when Kith runs.\n";
+    print_next_steps(options_.starts && started);
+    if (!started) return started;
     return options_.first_admin.empty() ? Result<void>() : invite_first_admin(source);
   }
 
@@ -242,15 +244,16 @@ class FirstSetup {
     }
   }
 
-  void print_next_steps() const {
+  void print_next_steps(bool is_running) const {
     std::ostream& out = shell_.out;
     if (plan_.is_full || plan_.has_database)
-      out << "The dashboard is " << (options_.starts ? "" : "then ")
+      out << "The dashboard is " << (is_running ? "" : "then ")
           << "at http://127.0.0.1:9900/admin/dashboard; sign in with "
              "kith.master-key.\n";
     std::vector<InitPlan::Step> steps = plan_.after_start;
-    if (plan_.has_own_users && options_.first_admin.empty())
-      steps.insert(steps.begin(), {"To add the first user:", "kith users invite NAME --groups admin"});
+    const std::string name = options_.first_admin.empty() ? "NAME" : shell_word(options_.first_admin);
+    if (plan_.has_own_users && (options_.first_admin.empty() || !is_running))
+      steps.insert(steps.begin(), {"To add the first user:", "kith users invite " + name + " --groups admin"});
     for (const InitPlan::Step& step : steps)
       out << step.sentence << (is_system_ ? "\n  sudo " : "\n  ") << step.command
           << config_option(files_.front().path, shell_.around) << '\n';

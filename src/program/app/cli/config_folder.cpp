@@ -18,13 +18,6 @@ namespace {
 
 constexpr const char* kSystemFolder = "/etc/kith";
 
-std::string shell_word(const std::string& word) {
-  if (word.find_first_of(" \t\n'\"\\$`&|;<>()*?[]{}#~!") == std::string::npos) return word;
-  std::string quoted = "'";
-  for (const char c : word) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
-}
-
 bool node_lists_nothing(const std::string& socket, const std::string& path) {
   std::string list;
   const auto take = [&list](std::string_view bytes) {
@@ -71,6 +64,13 @@ Result<void> let_service_read(const std::string& file) {
                              ::chmod(file.c_str(), 0640) != 0))
     return Error(Code::io, "cannot give " + file + " to the group kith");
   return {};
+}
+
+std::string shell_word(const std::string& word) {
+  if (word.find_first_of(" \t\n'\"\\$`&|;<>()*?[]{}#~!") == std::string::npos) return word;
+  std::string quoted = "'";
+  for (const char c : word) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return quoted + "'";
 }
 
 std::string config_option(const std::string& file, const config::Surroundings& around) {

@@ -26,6 +26,9 @@ bool is_unused_package_config(Shell& shell, const std::string& file);
 // Gives a file with secrets to the group kith, which the service runs in, if there is such a group.
 Result<void> let_service_read(const std::string& file);
 
+// In quotes, if a shell needs them.
+std::string shell_word(const std::string& word);
+
 // " -c FILE" as a shell takes it, or "" if commands find that configuration by themselves.
 std::string config_option(const std::string& file, const config::Surroundings& around);
 
