@@ -91,3 +91,9 @@ class Packaged(ProcessTest):
     def test_start_adds_the_bridge_to_a_service_that_runs(self):
         self.play(f"{SYSTEMD}kith start\nrm asked\n{TOOLS}\nkith start")
         self.assertEqual((self.run_.dir / "asked").read_text(), "enable kith-bridge\nstart kith-bridge\n")
+
+    def test_without_systemd_the_node_alone_may_bind_low_ports(self):
+        printed = self.play(f"""{TOOLS.replace(":8080", ":88")} --start
+            curl -sS -o /dev/null 127.0.0.1:88
+            for user in kith kith-bridge; do grep CapPrm /proc/$(pgrep -ou $user)/status; done""")
+        self.assertRegex(printed, r"CapPrm:\s0+400\nCapPrm:\s0+\n")

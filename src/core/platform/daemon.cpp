@@ -2,14 +2,17 @@
 
 #include <fcntl.h>
 #include <grp.h>
+#include <linux/capability.h>
 #include <poll.h>
 #include <pwd.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <csignal>
 #include <cstdio>
@@ -31,14 +34,28 @@ bool detach_with(int input, int output) {
   return is_detached;
 }
 
+// Only an ambient capability outlasts execv (capabilities(7)). Where root itself lacks this one, the program
+// reports the port that it cannot have.
+void pass_on_low_ports() {
+  __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, 0};
+  std::array<__user_cap_data_struct, _LINUX_CAPABILITY_U32S_3> sets{};
+  sets[0].permitted = sets[0].inheritable = 1U << CAP_NET_BIND_SERVICE;
+  if (::syscall(SYS_capset, &header, sets.data()) == 0)
+    ::prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, CAP_NET_BIND_SERVICE, 0L, 0L);
+}
+
 bool become_daemon_user(const Daemon::Options& options) {
   const passwd* user = ::geteuid() == 0 && !options.user.empty() ? ::getpwnam(options.user.c_str()) : nullptr;
   if (user == nullptr) return true;
   for (const std::string& folder : {std::string(user->pw_dir), options.runtime_folder})
     if (::mkdir(folder.c_str(), 0750) == 0 && ::lchown(folder.c_str(), user->pw_uid, user->pw_gid) != 0)
       return false;
-  return ::initgroups(user->pw_name, user->pw_gid) == 0 && ::setgid(user->pw_gid) == 0 &&
-         ::setuid(user->pw_uid) == 0 && ::chdir(user->pw_dir) == 0 && ::setenv("HOME", user->pw_dir, 1) == 0;
+  if (options.may_bind_low_ports) ::prctl(PR_SET_KEEPCAPS, 1L);
+  if (::initgroups(user->pw_name, user->pw_gid) != 0 || ::setgid(user->pw_gid) != 0 ||
+      ::setuid(user->pw_uid) != 0)
+    return false;
+  if (options.may_bind_low_ports) pass_on_low_ports();
+  return ::chdir(user->pw_dir) == 0 && ::setenv("HOME", user->pw_dir, 1) == 0;
 }
 
 }  // namespace

@@ -18,6 +18,7 @@ class Daemon {
     // If this process is root and that user exists, the program runs as that user, in its home.
     std::string user{};
     std::string runtime_folder{};  // made for that user, if it is missing
+    bool may_bind_low_ports = false;  // as that user too
     std::vector<std::string> withheld_variables{};
   };
   // The caller has no other threads. A program that cannot be executed says so in the log, and exits.

@@ -161,6 +161,7 @@ class NodeStarter {
   Result<void> start_in_background() {
     platform::Daemon::Options options = daemon_options("run", file_, "kith");
     options.runtime_folder = "/run/kith";
+    options.may_bind_low_ports = true;
     options.withheld_variables = stray_provider_variables(shell_, source_);
     if (!options.withheld_variables.empty())
       shell_.out << "The node follows its file, and ignores this shell's "
