@@ -97,3 +97,12 @@ class Packaged(ProcessTest):
             curl -sS -o /dev/null 127.0.0.1:88
             for user in kith kith-bridge; do grep CapPrm /proc/$(pgrep -ou $user)/status; done""")
         self.assertRegex(printed, r"CapPrm:\s0+400\nCapPrm:\s0+\n")
+
+    def test_the_system_folder_may_be_the_current_one(self):
+        printed = self.play("""cd /etc/kith
+            rm kith.yaml
+            kith init
+            grep sqlite: kith.yaml
+            kith init . --force --start
+            kith start -c kith.yaml""")
+        self.assertRegex(printed, "(?s)path: /var/lib/kith/kith.db.*runs in the background.*runs already")

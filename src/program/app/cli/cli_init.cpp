@@ -82,6 +82,7 @@ InitOptions with_init_folder(InitOptions options, const config::Surroundings& ar
   const bool is_for_this_machine =
       (options.starts || is_init_journey(options)) && options.nodes <= 1 && options.hosts.empty();
   if (options.folder.empty()) options.folder = is_for_this_machine ? usual_folder(around) : ".";
+  options.folder = plain_folder_name(options.folder);
   return options;
 }
 

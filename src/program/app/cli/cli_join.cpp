@@ -63,7 +63,7 @@ class Joining {
  public:
   Joining(Shell& shell, JoinOptions options, SourceOptions source)
       : shell_(shell), options_(std::move(options)), source_(std::move(source)) {
-    if (options_.folder.empty()) options_.folder = usual_folder(shell.around);
+    options_.folder = options_.folder.empty() ? usual_folder(shell.around) : plain_folder_name(options_.folder);
     source_.config = path_of(Welcome::kConfigName);
   }
 

@@ -150,9 +150,7 @@ class NodeStarter {
   // In /etc/kith, as in a container without systemd, the programs get the users of the units.
   platform::Daemon::Options daemon_options(const char* command, const std::string& file,
                                            const std::string& unit) const {
-    std::error_code ignored;
-    return {.command = {platform::own_program(), command, "--config",
-                        is_system_ ? std::filesystem::absolute(file, ignored).string() : file},
+    return {.command = {platform::own_program(), command, "--config", file},
             .log = is_system_ ? "/var/log/" + unit + ".log"
                               : std::filesystem::path(file).replace_extension("log").string(),
             .user = is_system_ ? unit : ""};
@@ -251,6 +249,9 @@ Result<void> start_node(Shell& shell, const SourceOptions& source) {
   KITH_TRY(named.config, choose_config(source, shell.around));
   if (named.config.empty() || named.config == "-")
     return Error(Code::invalid, "a node without a configuration file needs `kith run`");
+  std::error_code ignored;
+  if (is_in_system_folder(named.config))
+    named.config = std::filesystem::weakly_canonical(named.config, ignored).string();
   shell.out << std::flush;
   return NodeStarter(shell, std::move(named)).run();
 }

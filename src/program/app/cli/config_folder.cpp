@@ -40,6 +40,11 @@ std::string usual_folder(const config::Surroundings& around) {
   return choose_config({}, around).value_or("") == kDefaultConfig ? kSystemFolder : ".";
 }
 
+std::string plain_folder_name(const std::string& folder) {
+  std::error_code failed;
+  return std::filesystem::canonical(folder, failed) == kSystemFolder ? kSystemFolder : folder;
+}
+
 Result<void> check_may_set_up(const std::string& file) {
   if (!is_in_system_folder(file) || ::access(kSystemFolder, W_OK) == 0 || errno != EACCES) return {};
   return Error(Code::denied, "this machine's node is in /etc/kith, so run the command with sudo");

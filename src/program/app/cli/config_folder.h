@@ -17,6 +17,9 @@ bool is_in_system_folder(const std::string& file);
 // one.
 std::string usual_folder(const config::Surroundings& around);
 
+// "/etc/kith" for each name of that folder, since the defaults of the socket and the database go by the text.
+std::string plain_folder_name(const std::string& folder);
+
 // Fails for a file in /etc/kith if this user may not write there.
 Result<void> check_may_set_up(const std::string& file);
 
