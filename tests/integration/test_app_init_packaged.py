@@ -71,8 +71,11 @@ class Packaged(ProcessTest):
 
     def test_one_command_joins(self):
         first = "kith init first\nsed -i 's/127.0.0.1:/127.0.0.1:1/' first/kith.yaml\nkith start -c first/kith.yaml\n"
-        join = "kith join-token --address 127.0.0.1 -c first/kith.yaml | kith join\nkith members"
-        self.assertIn("2 members, ready", self.play(f"{SYSTEMD}kith start\n{first}{join}"))
+        join = "kith join-token --address 127.0.0.1 -c first/kith.yaml | "
+        check = "\nkith members\ntest -f /var/lib/kith/kith.db\ntest ! -e /etc/kith/data"
+        for machine, command in ((SYSTEMD, "kith join"), ("", "(cd /etc/kith; kith join .)")):
+            printed = self.play(f"{machine}rm -rf first\nkith start\n{first}{join}{command}{check}")
+            self.assertIn("2 members, ready", printed)
 
     def test_a_node_with_a_provider_or_with_usage_or_a_stopped_one_needs_force(self):
         printed = self.play(f"""kith start

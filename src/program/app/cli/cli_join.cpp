@@ -75,6 +75,7 @@ class Joining {
     KITH_TRY(const Redeemed redeemed, redeem_join_token(token));
     if (former_) KITH_TRY_VOID(stop_node(shell_, *former_));
     KITH_TRY_VOID(write_files(redeemed));
+    KITH_TRY_VOID(keep_state_out_of_system_folder());
     KITH_TRY_VOID(choose_free_name(redeemed.welcome.member_names, redeemed.welcome.earlier_nodes + 1));
     const Loaded loaded = load();
     KITH_TRY_VOID(set_state_aside(loaded.config));
@@ -189,6 +190,17 @@ class Joining {
     KITH_TRY_VOID(write_cluster_file(own, keys, shell_.files));
     if (is_new) shell_.out << "wrote " << own << '\n';
     return {};
+  }
+
+  // The service may not write in /etc/kith.
+  Result<void> keep_state_out_of_system_folder() {
+    if (!is_in_system_folder(source_.config)) return {};
+    const Config config = load().config;
+    if (!config.state_path.starts_with(path_of(""))) return {};
+    const std::string own = cluster_file_of(source_.config);
+    KITH_TRY(json::object keys, read_cluster_file(own, shell_.files));
+    set_state_keys(keys, config, kSystemDatabase);
+    return write_cluster_file(own, keys, shell_.files);
   }
 
   // Cloned machines have one host name.

@@ -61,14 +61,8 @@ void set_keys_for_same_machine(json::object& keys, const Config& config, size_t 
   if (http.redirect) key_to_set(keys, "http.redirect") = nullptr;
   if (config.admin.enabled)
     key_to_set(keys, "admin.address") = listen_address_text(config.admin.host, config.admin.port, offset);
-  if (config.control_plane.enabled) key_to_set(keys, "storage.sqlite.path") = "data/kith.db";
   if (!config.control.is_default) key_to_set(keys, "control.socket") = nullptr;
-  config::Problems ignored;
-  config::Node root = config::parse_yaml(config.text.reveal_text(), "", ignored).root;
-  const std::span<config::Node> listed = config::items_at(root, "clusters");
-  for (const char* path : {"encryption.nodeKey", "journal.directory"})
-    if (!listed.empty() && config::node_at(listed.front(), path) != nullptr)
-      key_to_set(cluster_to_set(keys), path) = nullptr;
+  set_state_keys(keys, config, "data/kith.db");
 }
 
 json::array seeds_of_newcomer(const cluster::ClusterConfig& entry, const Redeemed& redeemed) {
@@ -95,6 +89,16 @@ Multiaddr bind_address_of_newcomer(const Multiaddr& theirs, const Redeemed& rede
 }
 
 }  // namespace
+
+void set_state_keys(json::object& keys, const Config& config, const char* database) {
+  if (config.control_plane.enabled) key_to_set(keys, "storage.sqlite.path") = database;
+  config::Problems ignored;
+  config::Node root = config::parse_yaml(config.text.reveal_text(), "", ignored).root;
+  const std::span<config::Node> listed = config::items_at(root, "clusters");
+  for (const char* path : {"encryption.nodeKey", "journal.directory"})
+    if (!listed.empty() && config::node_at(listed.front(), path) != nullptr)
+      key_to_set(cluster_to_set(keys), path) = nullptr;
+}
 
 Result<json::object> keys_of_first_node(const Config& config, const Endpoint& membership,
                                         const std::string& name) {

@@ -15,6 +15,9 @@ Result<json::object> keys_of_first_node(const Config& config, const Endpoint& me
 // ports and its state in its own folder.
 Result<json::object> keys_of_newcomer(json::object keys, const Config& config, const Redeemed& redeemed);
 
+// Names the database, and lets the node key and the journal take their default places beside it.
+void set_state_keys(json::object& keys, const Config& config, const char* database);
+
 inline constexpr uint16_t kFirstMembershipPort = 9450;
 inline constexpr const char* kMeshKeyName = "kith.mesh-key";
 inline constexpr const char* kJournalKeyName = "kith.journal-key";
