@@ -78,7 +78,8 @@ class Packaged(ProcessTest):
             self.assertIn("2 members, ready", printed)
 
     def test_a_node_with_a_provider_or_with_usage_or_a_stopped_one_needs_force(self):
-        printed = self.play(f"""kith start
+        printed = self.play(
+            f"""kith start
             kith admin providers create name=a type=stand-in
             {TOOLS} && exit 1
             key=$(sed -n 's/.*master-key: "\\(.*\\)"/\\1/p' /etc/kith/secrets.yaml)
@@ -88,7 +89,8 @@ class Packaged(ProcessTest):
             kith admin providers delete a
             {TOOLS} && exit 1
             kith leave
-            ! kith join""")
+            ! kith join"""
+        )
         self.assertEqual(printed.count("kith.yaml exists"), 3, printed)
 
     def test_start_adds_the_bridge_to_a_service_that_runs(self):
@@ -96,16 +98,20 @@ class Packaged(ProcessTest):
         self.assertEqual((self.run_.dir / "asked").read_text(), "enable kith-bridge\nstart kith-bridge\n")
 
     def test_without_systemd_the_node_alone_may_bind_low_ports(self):
-        printed = self.play(f"""{TOOLS.replace(":8080", ":88")} --start
+        printed = self.play(
+            f"""{TOOLS.replace(":8080", ":88")} --start
             curl -sS -o /dev/null 127.0.0.1:88
-            for user in kith kith-bridge; do grep CapPrm /proc/$(pgrep -ou $user)/status; done""")
+            for user in kith kith-bridge; do grep CapPrm /proc/$(pgrep -ou $user)/status; done"""
+        )
         self.assertRegex(printed, r"CapPrm:\s0+400\nCapPrm:\s0+\n")
 
     def test_the_system_folder_may_be_the_current_one(self):
-        printed = self.play("""cd /etc/kith
+        printed = self.play(
+            """cd /etc/kith
             rm kith.yaml
             kith init
             grep sqlite: kith.yaml
             kith init . --force --start
-            kith start -c kith.yaml""")
+            kith start -c kith.yaml"""
+        )
         self.assertRegex(printed, "(?s)path: /var/lib/kith/kith.db.*runs in the background.*runs already")

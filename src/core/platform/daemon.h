@@ -17,7 +17,7 @@ class Daemon {
     std::string log;                   // the file that both outputs are appended to
     // If this process is root and that user exists, the program runs as that user, in its home.
     std::string user{};
-    std::string runtime_folder{};  // made for that user, if it is missing
+    std::string runtime_folder{};     // made for that user, if it is missing
     bool may_bind_low_ports = false;  // as that user too
     std::vector<std::string> withheld_variables{};
   };

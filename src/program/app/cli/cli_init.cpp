@@ -254,7 +254,8 @@ class FirstSetup {
     std::vector<InitPlan::Step> steps = plan_.after_start;
     const std::string name = options_.first_admin.empty() ? "NAME" : shell_word(options_.first_admin);
     if (plan_.has_own_users && (options_.first_admin.empty() || !is_running))
-      steps.insert(steps.begin(), {"To add the first user:", "kith users invite " + name + " --groups admin"});
+      steps.insert(steps.begin(),
+                   {"To add the first user:", "kith users invite " + name + " --groups admin"});
     for (const InitPlan::Step& step : steps)
       out << step.sentence << (is_system_ ? "\n  sudo " : "\n  ") << step.command
           << config_option(files_.front().path, shell_.around) << '\n';

@@ -63,7 +63,8 @@ class Joining {
  public:
   Joining(Shell& shell, JoinOptions options, SourceOptions source)
       : shell_(shell), options_(std::move(options)), source_(std::move(source)) {
-    options_.folder = options_.folder.empty() ? usual_folder(shell.around) : plain_folder_name(options_.folder);
+    options_.folder =
+        options_.folder.empty() ? usual_folder(shell.around) : plain_folder_name(options_.folder);
     source_.config = path_of(Welcome::kConfigName);
   }
 

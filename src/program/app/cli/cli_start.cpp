@@ -53,7 +53,7 @@ Result<void> run_systemctl(const std::string& verb, const std::string& unit) {
 }
 
 bool looks_like_provider_variable(std::string_view name) {
-  return !name.starts_with("KITH_") &&
+  return !name.starts_with("KITH_") && !name.starts_with("CONJUR_") &&  // these lead to the secrets
          std::ranges::any_of(std::array{"_API_KEY", "_BASE_URL", "_API_VERSION", "_MODELS"},
                              [name](const char* ending) { return name.ends_with(ending); });
 }

@@ -105,10 +105,12 @@ Result<std::vector<InitModelProvider>> plan_models(Interview& interview, InitPla
     loginApp: kith-cli
     terms:
       - { authorization: { allowAll: true }, )yaml" +
-                 (teams.empty() ? "" : "teams: [" + joined(teams) + "], ") + "budget: { amount: " + budget + " } }\n";
+                 (teams.empty() ? "" : "teams: [" + joined(teams) + "], ") + "budget: { amount: " + budget +
+                 " } }\n";
   plan.before_start += "\nEverybody who can sign in may spend $" + budget +
                        " a month. They get a key and their client's settings at\n  " + plan.url +
-                       "/.kith/account\nor run `kith login " + plan.url + "`. " + source_of_teams(connector, !teams.empty());
+                       "/.kith/account\nor run `kith login " + plan.url + "`. " +
+                       source_of_teams(connector, !teams.empty());
   plan.after_start.push_back({"To see what each team has spent:", "kith admin usage get teams days=30"});
   return providers;
 }
