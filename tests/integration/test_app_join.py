@@ -131,8 +131,6 @@ class Journeys(Growing):
             *("--url", ORIGIN, "--provider", "oidc", "--issuer", realm.url, "--client-id", "kith"),
             *("--app", f"wiki.localhost={self.make_upstream().url}", "--client", f"grafana={BACK}"),
         )
-        scopes = "scopes: openid profile email groups, oauthClientID"
-        self.file("first").write_text(self.file("first").read_text().replace("oauthClientID", scopes))
         self.start("first")
         browser = self.at("first")
         self.assertIn("alice@example.test", seen_headers(browser.open(WIKI + "/echo")).values())
