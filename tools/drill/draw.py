@@ -4,6 +4,7 @@ Each story has only a few parts (swarm testing: Groce et al., ISSTA 2012), so th
 """
 
 import collections
+import contextlib
 import itertools
 import random
 from typing import Iterator, Sequence
@@ -57,6 +58,9 @@ def draw_casts(seed: int, usable: Sequence[str], wanted: Sequence[str] = ()) -> 
     while True:
         count = 1 if set(wanted) & set(parts()) else CANDIDATES
         story = max((_cast(dice, usable, wanted) for _ in range(count)), key=novelty)
+        if unplayed and not wanted and unplayed.isdisjoint(story.parts):
+            with contextlib.suppress(ValueError):  # it needs a part that is not usable here
+                story = _cast(dice, usable, [min(unplayed)])
         met.update(pairs(story))
         unplayed.difference_update(story.parts)
         yield story
