@@ -1,5 +1,6 @@
 #include "gateway/open_streams.h"
 
+#include "gateway/acting/admission.h"
 #include "gateway/context.h"
 #include "gateway/mode_config.h"
 #include "gateway/policy/access.h"
@@ -51,8 +52,14 @@ bool OpenStreams::allows(const RequestContext& context) const {
 }
 
 bool OpenStreams::admits(const Stream& stream, bool is_user_unconfirmed) const {
-  if (stream.terms) return stream.terms->admits(stream.identities());
   const std::shared_ptr<const Routes> routes = routes_.lock();
+  if (stream.terms) {
+    const VerifiedToken* token = stream.terms->token.get();
+    if (routes && token != nullptr &&
+        has_lost_app(*token, stream.context.routes, *routes, stream.identities()))
+      return false;
+    return stream.terms->admits(stream.identities());
+  }
   return lets_in(routes ? *routes : stream.context.routes, stream.context, stream.identities(),
                  is_user_unconfirmed);
 }

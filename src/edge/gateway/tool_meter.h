@@ -13,6 +13,7 @@ struct ToolUse {
   const identity::Identity* user = nullptr;  // null: the caller is of no connector, and goes by `subject`
   bool has_logged_in_here = false;           // as the holder of a personal key has
   std::string_view subject;
+  std::string_view acting_app;  // that calls as the user, or ""
   std::string_view app, tool;
   std::string_view request_id, path;
   IpAddress address;

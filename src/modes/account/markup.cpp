@@ -287,8 +287,11 @@ class Overview {
     for (const json::value& each : array_at(all, "accounts")) {
       const json::object& account = each.as_object();
       const std::string_view app = find_string(account, "app");
+      std::string title = text_html(account, "app");
+      for (const std::string& allowed : find_strings(account, "allowed_apps"))
+        title.append(" (").append(escape_html(allowed)).append(")");
       items += item_html(
-          text_html(account, "app"), label_html("Since:") + time_html(account, "created"),
+          title, label_html("Since:") + time_html(account, "created"),
           button("end_account", app, "Disconnect", app, "Your agents can no longer use this account."));
     }
     return items.empty() ? "" : section_html("Connected accounts", list_html(items, ""));

@@ -1,11 +1,12 @@
 // `apps[]` of the type forwardAuth: an application behind another proxy, which asks us about each request.
 #pragma once
 
+#include "gateway/acting/config.h"
 #include "gateway/mode_config.h"
 
 namespace kith::modes::forward_auth {
 
-struct ForwardAuthConfig final : gateway::ModeConfig {
+struct ForwardAuthConfig final : gateway::ModeConfig, gateway::ActingApp {
   bool prefix_ends_with_slash = false;           // extAuthzPrefixSlash
   bool authelia_prefix_ends_with_slash = false;  // autheliaPrefixSlash
 

@@ -8,6 +8,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "gateway/acting/app_tokens.h"
 #include "gateway/answers.h"
 #include "gateway/config.h"
 #include "gateway/forward_auth_endpoints.h"
@@ -110,6 +111,14 @@ bool is_start_in_loop(const RequestContext& context) {
          (context.app == nullptr || policy_demanding_login(context) != nullptr);
 }
 
+// The proxy passes on every path of the login host and of a proxied app, so a question there may be a
+// browser's own.
+bool is_at_public_host(const RequestContext& context) {
+  const std::string& host = context.request().host;
+  return iequals(gateway::host_name(host), context.routes.login_host) ||
+         (context.app != nullptr && !is_forward_auth(context.app->config) && context.routes.names_host(host));
+}
+
 class ForwardAuth final : public gateway::Mode {
  public:
   explicit ForwardAuth(const gateway::ModeServices& services)
@@ -118,6 +127,7 @@ class ForwardAuth final : public gateway::Mode {
         login_(services.login),
         logout_(services.logout),
         app_headers_(services.upstream.app_headers()),
+        app_tokens_(services),
         log_(services.node.log.named("forward auth")) {
     for (const gateway::App& app : services.routes.apps) {
       if (!is_forward_auth(app.config)) continue;
@@ -137,6 +147,7 @@ class ForwardAuth final : public gateway::Mode {
  private:
   std::optional<runtime::Task<void>> take_original(RequestContext& context, const Endpoint& endpoint);
   void adjust_to_envoy(RequestContext& context, const Endpoint& endpoint);
+  void withhold_token(const RequestContext& context, http::ResponseHead& head);
   void warn_of_missing_accept(const RequestContext& context);
   runtime::Task<void> refuse(RequestContext& context, std::string_view reason, std::string_view rule);
 
@@ -145,9 +156,11 @@ class ForwardAuth final : public gateway::Mode {
   gateway::LoginFlow& login_;
   gateway::LogoutFlow& logout_;
   gateway::AppHeaders& app_headers_;
+  gateway::AppTokenMaker app_tokens_;
   HostNames app_hosts_;
   Log log_;
   bool has_named_slash_ = false, has_named_missing_slash_ = false, has_named_accept_ = false;
+  bool has_named_public_host_ = false;
 };
 
 std::optional<std::string> ForwardAuth::described_host(const RequestContext& context) const {
@@ -175,6 +188,7 @@ std::optional<runtime::Task<void>> ForwardAuth::intercept(RequestContext& contex
 
 std::optional<runtime::Task<void>> ForwardAuth::take_original(RequestContext& context,
                                                               const Endpoint& endpoint) {
+  const bool is_public = is_at_public_host(context);
   context.app = nullptr;
   if (!context.client.peer_trusted)
     return refuse(context, "untrusted proxy", "the address that asks is not in http.trustedProxies");
@@ -190,7 +204,8 @@ std::optional<runtime::Task<void>> ForwardAuth::take_original(RequestContext& co
   // that.
   if (endpoint.kind == Endpoint::Kind::auth_request) request.headers.set("Sec-Fetch-Mode", "cors");
   context.exchange.replace_request(std::move(request));
-  context.exchange.adapt_response([this, &context, &endpoint](http::ResponseHead& head) {
+  context.exchange.adapt_response([this, &context, &endpoint, is_public](http::ResponseHead& head) {
+    if (is_public) withhold_token(context, head);
     if (endpoint.kind == Endpoint::Kind::ext_authz && head.status == 401) warn_of_missing_accept(context);
     adapt_response(context, endpoint, head);
   });
@@ -250,6 +265,16 @@ void ForwardAuth::adjust_to_envoy(RequestContext& context, const Endpoint& endpo
   }
 }
 
+void ForwardAuth::withhold_token(const RequestContext& context, http::ResponseHead& head) {
+  if (head.headers.get(gateway::kAppTokenHeader).empty()) return;
+  head.headers.set(gateway::kAppTokenHeader, "");
+  if (std::exchange(has_named_public_host_, true)) return;
+  log_.warn(
+      "X-Kith-Token is not sent to whoever asks at a host that Kith serves to browsers: have the proxy ask "
+      "at Kith's inner address",
+      {{"app", context.app->config.name}});
+}
+
 // Envoy passes only the headers that it is told to, and without Accept a browser looks like a script.
 void ForwardAuth::warn_of_missing_accept(const RequestContext& context) {
   const http::Headers& headers = context.request().headers;
@@ -276,6 +301,7 @@ runtime::Task<void> ForwardAuth::refuse(RequestContext& context, std::string_vie
 
 runtime::Task<void> ForwardAuth::serve(RequestContext& context) {
   http::ResponseHead head;
+  app_tokens_.give(context);
   app_headers_.add(context, head.headers);
   // Some proxies keep the client's own header where the response has none of that name.
   for (const gateway::HeaderConfig& header : context.app->config.headers)

@@ -29,7 +29,8 @@ gateway::ModeType mode_type() {
            config::key("autheliaPrefixSlash", &ForwardAuthConfig::authelia_prefix_ends_with_slash,
                        config::flag(),
                        "Says the same of /api/authz/ext-authz/ alone, which Authelia's guides write with the "
-                       "slash.")});
+                       "slash."),
+           gateway::acts_as_user_key<ForwardAuthConfig>()});
   keys.push_back(gateway::access_tokens_key());
   return {.apps = {gateway::with_host_or_routes(gateway::app_type<ForwardAuthConfig>(std::move(keys)))}};
 }
@@ -44,6 +45,7 @@ void ForwardAuthConfig::check(const gateway::Checks& checks, const std::string& 
   if (checks.gateway.http.trusted_proxies.empty())
     checks.reader.error_at(path,
                            "forward auth needs the address of the proxy that asks in http.trustedProxies");
+  gateway::check_acts_as_user(checks, path, app);
   checks.reader.note_change(config::change_by("start_loop_refusal", path));
   auto fits_every_host = [](const std::string& pattern) { return pattern.starts_with('/'); };
   const bool others_name_hosts =

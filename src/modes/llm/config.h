@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "gateway/acting/config.h"
 #include "gateway/mode_config.h"
 #include "gateway/outside_service.h"
 #include "modes/llm/cloud_config.h"
@@ -96,7 +97,7 @@ inline bool covers_all_routes(std::string_view location, std::string_view base_p
 
 enum class FallbackMode : uint8_t { off, manual, automatic };
 
-struct LlmConfig final : gateway::ModeConfig {
+struct LlmConfig final : gateway::ModeConfig, gateway::ActingTarget {
   static constexpr std::string_view kType = "llm";
 
   bool enabled = true;
@@ -151,6 +152,9 @@ struct LlmConfig final : gateway::ModeConfig {
   bool has_personal_keys() const override { return enabled && self_service.enabled; }
   std::string_view type() const override { return kType; }
   void take_defaults(Compatibility level) override;
+  std::string obstacle_to_apps(const gateway::GatewayConfig& /*gateway*/) const override {
+    return enabled ? "" : "the LLM gateway is turned off";
+  }
   bool needs_policies() const override { return false; }
   void check(const gateway::Checks& checks, const std::string& path,
              const gateway::AppConfig& app) const override;

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "gateway/acting/config.h"
 #include "gateway/mode_config.h"
 #include "gateway/outside_service.h"
 #include "gateway/policy/opa.h"
@@ -194,9 +195,10 @@ struct ServerSettings {
   Result<Api> read_api(std::string_view document, const std::string& app_name) const;
 };
 
-struct ServerConfig : gateway::ModeConfig {
+struct ServerConfig : gateway::ModeConfig, gateway::ActingTarget {
   ServerSettings settings;
 
+  std::string obstacle_to_apps(const gateway::GatewayConfig& gateway) const override;
   bool has_user_accounts() const override { return settings.outbound.is_per_user(); }
   void take_defaults(Compatibility level) override;
   void check(const gateway::Checks& checks, const std::string& path,

@@ -10,6 +10,7 @@
 
 #include "base/json.h"
 #include "crypto/hash.h"
+#include "gateway/acting/admission.h"
 #include "gateway/mode_config.h"
 #include "gateway/policy/opa.h"
 #include "gateway/user_apps.h"
@@ -152,7 +153,10 @@ struct ScopeConfig {  // customScopes.scopes[]
   gateway::PolicyConfig policy{};  // its rules say who gets it; without any, everybody does
 };
 
-struct ClientConfig final : gateway::ModeConfig, gateway::ListedApp, gateway::OAuthClient {
+struct ClientConfig final : gateway::ModeConfig,
+                            gateway::ListedApp,
+                            gateway::OAuthClient,
+                            gateway::ClientOfUsers {
   std::string client_id;
   bool is_public = false;
   std::vector<crypto::Secret> secrets;
@@ -203,6 +207,9 @@ struct ClientConfig final : gateway::ModeConfig, gateway::ListedApp, gateway::OA
   bool has_users() const;  // whether one of its grants logs a user in
 
   Listing listing() const override { return {home_url, &policy, has_authorization}; }
+  bool gives_users_tokens_for(const std::string& audience) const override {
+    return has_users() && (contains(allowed_audiences, audience) || contains(default_audiences, audience));
+  }
   std::string_view configured_id() const override { return client_id; }
   Result<std::string> id_for_logins() const override;
 

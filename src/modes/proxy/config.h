@@ -3,6 +3,7 @@
 
 #include <optional>
 
+#include "gateway/acting/config.h"
 #include "gateway/mode_config.h"
 
 namespace kith::modes::proxy {
@@ -28,7 +29,7 @@ struct UpstreamLoginConfig {  // upstreamLogin
   gateway::Hook login;         // loginSE
 };
 
-struct ProxyConfig final : gateway::ModeConfig {
+struct ProxyConfig final : gateway::ModeConfig, gateway::ActingApp {
   gateway::UpstreamConfig upstream;
   std::optional<UpstreamLoginConfig> upstream_login;
 

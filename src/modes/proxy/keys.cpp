@@ -142,7 +142,8 @@ gateway::ModeType mode_type() {
       "Changes the headers, path, query or body of an allowed request, or responds itself."));
   keys.push_back(gateway::hook_key("modifyResponseSE", &gateway::AppConfig::modify_response,
                                    "Changes the status, headers or body of the application's response."));
-  keys = std::move(keys) + gateway::mode_keys<ProxyConfig>({upstream_login_key()});
+  keys = std::move(keys) +
+         gateway::mode_keys<ProxyConfig>({upstream_login_key(), gateway::acts_as_user_key<ProxyConfig>()});
   return {.apps = {gateway::with_host_or_routes(gateway::app_type<ProxyConfig>(std::move(keys)))},
           .expand_short_forms = expand_short_proxies};
 }
@@ -155,6 +156,7 @@ void ProxyConfig::complete(config::Reader& reader, const gateway::GatewayConfig&
 void ProxyConfig::check(const gateway::Checks& checks, const std::string& path,
                         const gateway::AppConfig& app) const {
   gateway::check_upstream(checks, path, upstream);
+  gateway::check_acts_as_user(checks, path, app);
   if (upstream_login) check_upstream_login(checks, path + ".upstreamLogin", app, *upstream_login);
   const auto first = std::ranges::find_if(checks.gateway.apps, is_proxy);
   if (first != checks.gateway.apps.end() && &*first == &app) note_changes(checks);

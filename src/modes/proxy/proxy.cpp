@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/level_rules.h"
+#include "gateway/acting/app_tokens.h"
 #include "gateway/answers.h"
 #include "gateway/config.h"
 #include "gateway/forward_auth_endpoints.h"
@@ -45,8 +46,9 @@ bool is_forward_auth_question(const gateway::RequestContext& context) {
 
 class Proxy final : public gateway::Mode {
  public:
-  Proxy(gateway::Upstream& upstream, gateway::UpstreamPool& pool, std::unique_ptr<UpstreamLogin> login)
-      : upstream_(upstream), pool_(pool), login_(std::move(login)) {}
+  Proxy(const gateway::ModeServices& services, gateway::UpstreamPool& pool,
+        std::unique_ptr<UpstreamLogin> login)
+      : upstream_(services.upstream), pool_(pool), login_(std::move(login)), app_tokens_(services) {}
 
   // The body of a gRPC call is read on this node even when the request is forwarded.
   void routed(gateway::RequestContext& context) override {
@@ -63,6 +65,7 @@ class Proxy final : public gateway::Mode {
       context.reason = "no route";
       return gateway::answer_error(context, 403, "You are not allowed to see this.");
     }
+    app_tokens_.give(context);
     return login_ ? login_->serve(context) : upstream_.run(context, pool_);
   }
 
@@ -70,6 +73,7 @@ class Proxy final : public gateway::Mode {
   gateway::Upstream& upstream_;
   gateway::UpstreamPool& pool_;
   const std::unique_ptr<UpstreamLogin> login_;  // null: the application needs none
+  gateway::AppTokenMaker app_tokens_;
 };
 
 class ProxyFactory final : public gateway::ModeFactory {
@@ -82,7 +86,7 @@ class ProxyFactory final : public gateway::ModeFactory {
 
   std::unique_ptr<gateway::Mode> make(const gateway::ModeServices& services) override {
     auto login = login_ ? std::make_unique<UpstreamLogin>(*login_, *store_, pool_, services) : nullptr;
-    return std::make_unique<Proxy>(services.upstream, pool_, std::move(login));
+    return std::make_unique<Proxy>(services, pool_, std::move(login));
   }
   std::vector<gateway::UpstreamPool*> pools() override { return {&pool_}; }
 

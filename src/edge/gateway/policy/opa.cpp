@@ -2,6 +2,7 @@
 
 #include <boost/json/serialize.hpp>
 
+#include "base/credential_prefixes.h"
 #include "base/text.h"
 #include "config/typing.h"
 #include "gateway/context.h"
@@ -111,6 +112,8 @@ json::object opa_http_input(const RequestContext& context) {
   json::object headers(request.headers.size());
   for (const http::Header& header : request.headers) {
     if (header.is("Cookie")) continue;
+    // An OPA server may log its input.
+    if (header.value.find(kAppTokenPrefix) != std::string_view::npos) continue;
     const auto [place, is_first] = headers.emplace(canonical_header_name(header.name), json::string());
     json::string& joined = place->value().get_string().append(is_first ? "" : ", ");
     joined.append(is_all_ascii(header.value) ? header.value

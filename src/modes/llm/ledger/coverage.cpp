@@ -67,7 +67,8 @@ const std::vector<const Budget*>& Ledger::Parts::budgets_of(const Call& call) {
   if (!budgets_ || !call.checks_budgets) return none;
   const std::string_view end_user =
       call.labels != nullptr ? std::string_view(call.labels->budgeted_user) : "";
-  return budgets_->covering(call.user_path, call.tenant, call.budget, {end_user, call.key_holder});
+  return budgets_->covering(call.user_path, call.tenant, call.budget,
+                            {end_user, call.key_holder, call.app_path});
 }
 
 bool Ledger::Parts::is_limited_by(const KeyLimit& limit, const Model* model, const Reservation& reservation) {

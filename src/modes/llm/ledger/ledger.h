@@ -57,12 +57,13 @@ struct Attempt {
 // Who asks for what. The views last until settle() returns.
 struct Call {
   const gateway::RequestContext* context = nullptr;  // for the request id, method, path, client and start
-  std::string_view auth_method;                      // "api_key", "master_key" or "bearer"
+  std::string_view auth_method;                      // "api_key", "master_key", "bearer" or "app"
   std::string_view key_id;                           // of a managed key
   std::string_view subject;                          // of a bearer token or a personal key
   const KeyLimits* limits = nullptr;                 // of the key and of the path's teams
   const Budget* budget = nullptr;                    // of a key or a person, beside those of the path
   std::string_view key_holder{};                     // for a budget for each key
+  std::string_view app_path{};                       // as Spender has it
   std::string_view tenant = "default";
   std::string_view user_path = "/";     // canonical
   std::string_view operation = "chat";  // a constant: "chat", "embeddings", "count_tokens" or "passthrough"

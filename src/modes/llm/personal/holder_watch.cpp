@@ -66,7 +66,22 @@ HolderWatch::HolderWatch(const SelfServiceConfig& service, const gateway::Servic
     token->scopes.push_back(gateway::scope_of(user.connector, user.subject));
     gateway::add_bearer_scopes(token->scopes, user);
     token->issued = context.now;
+    // By these two a reload finds the app again (gateway::has_lost_app).
+    if (holder->admits_through_app) token->text = kAppTokenPrefix;
+    token->app = holder->app;
     terms.token = std::move(token);
+  }
+  if (holder->admits_through_app) {
+    terms.admits = holder->admits_through_app;
+    state::SessionWatches& watches = node.store.watches();
+    session_watch_.emplace(
+        watches.add(node.ports.loop, holder->session, [weak = std::weak_ptr(entry_->stream())] {
+          if (const auto open = weak.lock(); open && open->is_open) open->cut();
+        }));
+    // It may have ended since it was read.
+    if (node.store.get(holder->session, context.now).state == state::SessionState::ended)
+      watches.ended(holder->session);
+    return;
   }
   terms.admits = [&service, &node, holder](const gateway::Identities& present) {
     if (holder->token && is_login_token_revoked(node.ports.loop, holder->token)) return false;

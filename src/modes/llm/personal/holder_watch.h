@@ -19,11 +19,14 @@ struct LoginToken {
 };
 
 struct Holder {
-  gateway::Identities identities;  // one
+  gateway::Identities identities;  // one, or a session's with the holder first
   state::SessionKey session;       // its tokens are used to recheck the user at the identity provider
   WallTime made = WallTime::max();
   std::string key_id;                   // "" for a token
   std::shared_ptr<LoginToken> token{};  // null for a key
+  // Set for the token of an app, which ends with the session. It takes the place of the terms of keys.
+  std::function<bool(const gateway::Identities&)> admits_through_app = nullptr;
+  size_t app = 0;  // of that token, in the routes of the request
 };
 
 // For as long as the call lasts. It does nothing for a caller who is no user.
@@ -36,6 +39,7 @@ class HolderWatch {
 
  private:
   std::optional<gateway::OpenStreams::Entry> entry_;
+  std::optional<state::SessionWatches::Watch> session_watch_;
 };
 
 }  // namespace kith::modes::llm

@@ -47,8 +47,10 @@ std::string_view credential_in(const http::Header& header) {
 }
 
 bool Caller::restricts_models() const {
-  return !denied_models.empty() ||
-         (allowed_models && std::ranges::find(*allowed_models, "*") == allowed_models->end());
+  const auto is_narrow = [](const std::optional<Strings>& list) {
+    return list && std::ranges::find(*list, "*") == list->end();
+  };
+  return !denied_models.empty() || is_narrow(allowed_models) || is_narrow(models_of_app);
 }
 
 size_t Callers::DigestHash::operator()(const crypto::Digest& digest) const {
@@ -66,7 +68,11 @@ Callers::Callers(const LlmConfig& config, const crypto::Secret& master_key, cons
 }
 
 Result<std::shared_ptr<const Caller>> Callers::authenticate(const gateway::RequestContext& context) {
-  if (context.bearer == gateway::Bearer::valid) return caller_of_token(context);
+  if (context.bearer == gateway::Bearer::valid) {
+    KITH_TRY(Caller caller,
+             caller_of_claims(config_, context.session.identities().front(), context.claims()));
+    return std::make_shared<const Caller>(std::move(caller));
+  }
   // A client may send two, of which one is a placeholder.
   for (const http::Header& header : context.request().headers) {
     const std::string_view value = credential_in(header);
@@ -79,7 +85,8 @@ Result<std::shared_ptr<const Caller>> Callers::authenticate(const gateway::Reque
 }
 
 bool Callers::is_key_of_gateway(std::string_view value, WallTime now) {
-  return value.starts_with(kAuthKeyPrefix) || find_key(value, now) != nullptr || is_master_key(value);
+  return value.starts_with(kAuthKeyPrefix) || value.find(kAppTokenPrefix) != std::string_view::npos ||
+         find_key(value, now) != nullptr || is_master_key(value);
 }
 
 // The prefix is no secret, and spares the call of a managed key a second hash.
@@ -113,26 +120,26 @@ std::shared_ptr<const Caller> Callers::find_key(std::string_view value, WallTime
   return is_as_issued && key.validity.holds_at(now) ? key.caller : nullptr;
 }
 
-Result<std::shared_ptr<const Caller>> Callers::caller_of_token(const gateway::RequestContext& context) const {
-  const identity::Identity& who = context.session.identities().front();
-  auto caller = std::make_shared<Caller>();
-  caller->method = "bearer";
-  caller->subject = who.connector + ":" + who.subject;
+Result<Caller> caller_of_claims(const LlmConfig& config, const identity::Identity& who,
+                                const gateway::Claims& claims) {
+  Caller caller;
+  caller.method = "bearer";
+  caller.subject = who.connector + ":" + who.subject;
   Result<std::string> path = Error(Code::invalid, "a claim is missing");
-  if (config_.token_user_path.parts.empty()) {
+  if (config.token_user_path.parts.empty()) {
     path = canonical_user_path("/users/" + who.connector + "/" + http::encode_component(who.subject));
-  } else if (const auto made = gateway::render(config_.token_user_path, context.claims()); made.complete) {
+  } else if (const auto made = gateway::render(config.token_user_path, claims); made.complete) {
     path = canonical_user_path(made.text);
   }
   if (!path) return Error(Code::denied, "The claims of the token give no user path.", Side::client);
-  caller->user_path = std::move(*path);
-  if (!config_.token_tenant.parts.empty()) {
-    gateway::Rendered made = gateway::render(config_.token_tenant, context.claims());
+  caller.user_path = std::move(*path);
+  if (!config.token_tenant.parts.empty()) {
+    gateway::Rendered made = gateway::render(config.token_tenant, claims);
     if (!made.complete || made.text.empty() || made.text.size() > kMaxTenantBytes)
       return Error(Code::denied, "The claims of the token give no tenant.", Side::client);
-    caller->tenant = std::move(made.text);
+    caller.tenant = std::move(made.text);
   }
-  return std::shared_ptr<const Caller>(std::move(caller));
+  return caller;
 }
 
 }  // namespace kith::modes::llm

@@ -15,7 +15,7 @@ namespace kith::modes::llm {
 struct Holder;  // personal/holder_watch.h
 
 struct Caller {
-  std::string_view method;  // "api_key", "master_key" or "bearer"
+  std::string_view method;  // "api_key", "master_key", "bearer" or "app"
   std::string key_id;
   std::string subject;  // connector:sub
   std::string tenant = "default";
@@ -27,17 +27,25 @@ struct Caller {
   std::optional<Budget> budget;  // of the key, or of the holder of a personal key
   Strings tags;
   std::string first_key_id;              // the key that this one replaces through rotations; else key_id
-  std::shared_ptr<const Holder> holder;  // of a personal key, or a token of `kith login`
+  std::shared_ptr<const Holder> holder;  // of a personal key, or a token of `kith login` or of an app
+  std::string app;                       // that calls as the user (personal/app_callers.h)
+  std::optional<Strings> models_of_app;  // a model has to be among these too
+  std::string app_path;                  // of its budgets, for a user who has none
 
   bool is_master() const { return method == "master_key"; }
   bool restricts_models() const;
-  std::string identity() const { return std::string(method) + ":" + first_key_id + subject; }
+  std::string identity() const {
+    return std::string(method) + ":" + (app.empty() ? first_key_id : app + ":") + subject;
+  }
   // Who has the amount of a budget for each key. People can make keys at will, so all of a person's share
   // one.
   std::string_view key_holder() const { return subject.empty() ? first_key_id : subject; }
 };
 
 std::shared_ptr<const Caller> caller_of_key(const rows::Row& row, const json::object& fields);
+// By tokenUserPath and tokenTenant. Fails with denied when the claims give none.
+Result<Caller> caller_of_claims(const LlmConfig& config, const identity::Identity& who,
+                                const gateway::Claims& claims);
 
 // One that carries the gateway's key, and leaves the usual header to a key of the caller's own.
 inline bool is_gateway_key_header(const http::Header& header) {
@@ -73,7 +81,6 @@ class Callers {
 
   bool is_master_key(std::string_view value) const;
   std::shared_ptr<const Caller> find_key(std::string_view value, WallTime now);
-  Result<std::shared_ptr<const Caller>> caller_of_token(const gateway::RequestContext& context) const;
 
   const LlmConfig& config_;
   const state::Rows* rows_;

@@ -560,7 +560,8 @@ Planner::Refusal Planner::check(const Provider& provider, std::string_view pool,
     return model_not_found(qualified(provider.name, model));
   if (caller_ == nullptr) return std::nullopt;
   if (Refusal refusal = check_key_provider(provider, pool)) return refusal;
-  if (caller_->allowed_models || !caller_->denied_models.empty() || !catalog_.team_models.items->empty()) {
+  if (caller_->allowed_models || caller_->models_of_app || !caller_->denied_models.empty() ||
+      !catalog_.team_models.items->empty()) {
     const std::string at_provider = qualified(provider.name, model);
     const std::string at_pool = pool.empty() ? "" : qualified(pool, model);
     // A denial also holds for the name with its publisher, which allows nothing.
@@ -576,6 +577,11 @@ Planner::Refusal Planner::check(const Provider& provider, std::string_view pool,
         (caller_->allowed_models &&
          !allows_model(catalog_, *caller_->allowed_models, names, selection.listed_as)))
       return denied_to_key("the model " + printable(at_provider));
+    if (caller_->models_of_app &&
+        !allows_model(catalog_, *caller_->models_of_app, names, selection.listed_as))
+      return ApiError{403,
+                      "The app " + caller_->app + " may not use the model " + printable(at_provider) + ".",
+                      "model_access_denied", "model"};
     if (const std::string_view team = team_without(catalog_, user_path_, names, selection.listed_as);
         !team.empty())
       return ApiError{

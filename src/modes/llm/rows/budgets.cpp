@@ -260,7 +260,7 @@ const std::vector<const Budget*>& BudgetIndex::covering(std::string_view user_pa
   found_.clear();
   of_spender_.clear();
   if (own != nullptr) found_.push_back(own);
-  for (std::string_view path = user_path; !by_path_.empty(); path = parent_path(path)) {
+  const auto add_those_at = [&](std::string_view path) {
     for (auto [at, end] = by_path_.equal_range(path); at != end; ++at) {
       std::optional<Budget>& budget = at->second.budget;
       if (!budget) budget = Budget::of(*at->second.row);
@@ -268,8 +268,19 @@ const std::vector<const Budget*>& BudgetIndex::covering(std::string_view user_pa
       const Budget* counted = counted_for(*budget, own, spender);
       found_.push_back(counted);
     }
+  };
+  for (std::string_view path = user_path; !by_path_.empty(); path = parent_path(path)) {
+    add_those_at(path);
     if (path == "/") break;
   }
+  // One sum for the whole gateway is nobody's own.
+  const auto is_callers = [](const Budget* budget) {
+    return !budget->is_selective() && (budget->user_path != "/" || budget->is_of_one_key);
+  };
+  if (spender.app_path.empty() || std::ranges::any_of(found_, is_callers)) return found_;
+  for (std::string_view path = spender.app_path; path != "/" && !is_within_path(user_path, path);
+       path = parent_path(path))
+    add_those_at(path);
   return found_;
 }
 

@@ -78,6 +78,7 @@ struct Budget {
 struct Spender {
   std::string_view end_user{};    // from end_user_key()
   std::string_view key_holder{};  // from Caller::key_holder()
+  std::string_view app_path{};    // whose budgets count too if the caller has none for all models
 };
 
 // The budgets by path, kept up with the rows. For one thread.

@@ -39,6 +39,7 @@ void CallLabels::add_end_user_header(std::string_view value) {
 }
 
 void CallLabels::add_tag(std::string_view tag) {
+  if (names_app && trim(tag).starts_with(kAppTagPrefix)) return;
   if (tags.size() == kMaxTags) return;
   std::string label = label_of(tag, kMaxTagBytes);
   if (!label.empty() && std::ranges::find(tags, label) == tags.end()) tags.push_back(std::move(label));

@@ -8,6 +8,8 @@
 
 namespace kith::modes::llm {
 
+inline constexpr std::string_view kAppTagPrefix = "app:";
+
 struct CallLabels {
   // Each is a row in the sums. What goes beyond is cut off, since no call should fail for its labels.
   static constexpr size_t kMaxEndUserBytes = 256, kMaxTagBytes = 128, kMaxTags = 16;
@@ -22,6 +24,7 @@ struct CallLabels {
   // As end_user_key() has it. Empty also when two headers disagree, since one may be the end user's own.
   std::string budgeted_user{};
   bool has_end_user_header = false;
+  bool names_app = false;  // by a tag, so that the application can add none of another's
 };
 
 // What budgets tell end users apart by.

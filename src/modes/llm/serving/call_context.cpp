@@ -122,8 +122,10 @@ CallContext::CallContext(Services& loop_services, gateway::RequestContext& reque
   call.budget = caller->budget ? &*caller->budget : nullptr;
   call.tenant = caller->tenant;
   call.user_path = user_path;
+  call.app_path = caller->app_path;
   call.labels = &labels;
   for (const std::string& tag : caller->tags) labels.add_tag(tag);
+  labels.names_app = !caller->app.empty();
   const std::string& chosen = services.config.end_user_header;
   if (!chosen.empty())
     for (const http::Header& header : context.request().headers)

@@ -11,6 +11,7 @@
 #include "gateway/router.h"
 #include "gateway/tokens/possession.h"
 #include "modes/llm/level_table.h"
+#include "modes/llm/personal/app_callers.h"
 #include "modes/llm/personal/key_rows.h"
 #include "modes/llm/rows/auth_key.h"
 #include "modes/llm/serving/budget_watch.h"
@@ -233,7 +234,9 @@ runtime::Task<void> announce_last_moment(Services& services) {
 class Front final : public gateway::Mode {
  public:
   Front(NodeServices& node, const gateway::ModeServices& services)
-      : services_(node, services), prefix_bytes_(node.config->base_path.find_last_not_of('/') + 1) {}
+      : services_(node, services),
+        app_callers_(services_.config, node.rows, services),
+        prefix_bytes_(node.config->base_path.find_last_not_of('/') + 1) {}
 
   void start() override {
     services_.ledger.start();
@@ -286,8 +289,11 @@ class Front final : public gateway::Mode {
     Result<std::shared_ptr<const Caller>> caller = services_.callers.authenticate(context);
     if (caller && context.bearer == gateway::Bearer::valid)
       caller = services_.personal_callers.under_own_budget(context, *caller);
-    if (caller && !*caller && services_.config.self_service.enabled) {
-      caller = co_await services_.personal_callers.authenticate(context);
+    const bool is_of_app = caller && !*caller && !app_token_in(request.headers).empty();
+    if (is_of_app || (caller && !*caller && services_.config.self_service.enabled)) {
+      auto finding =
+          is_of_app ? app_callers_.authenticate(context) : services_.personal_callers.authenticate(context);
+      caller = co_await std::move(finding);
       if (caller && !*caller) {
         const Result<bool> forwarded = co_await services_.personal_callers.forward(context);
         if (forwarded.value_or(false)) co_return std::nullopt;
@@ -378,6 +384,7 @@ class Front final : public gateway::Mode {
   }
 
   Services services_;
+  AppCallers app_callers_;
   const size_t prefix_bytes_;  // of basePath
   bool has_started_ = false;
 };

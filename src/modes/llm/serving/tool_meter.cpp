@@ -2,6 +2,7 @@
 
 #include "base/utf8.h"
 #include "http/unconnected_exchange.h"
+#include "modes/llm/personal/app_callers.h"
 #include "modes/llm/personal/person.h"
 #include "modes/llm/rows/user_path.h"
 #include "modes/llm/serving/guard.h"
@@ -31,7 +32,8 @@ class ToolCallContext final : public gateway::MeteredCall {
   Result<void> open(const gateway::ToolUse& use) {
     if (const std::optional<ledger::Refusal> closed = services_.ledger.refuse_if_failing_closed(false, true))
       return Error(Code::unavailable, closed->error.message);
-    KITH_TRY(const std::shared_ptr<const Caller> caller, find_caller(use));
+    KITH_TRY(std::shared_ptr<const Caller> caller, find_caller(use));
+    if (!use.acting_app.empty()) caller = through_app(*caller, use.acting_app);
     ctx_ = std::make_unique<CallContext>(services_, context_, caller, caller->user_path,
                                          dialects::Dialect::chat);
     workflow_ = ctx_->catalog->workflow_for("", kToolProvider, model_, ctx_->user_path);

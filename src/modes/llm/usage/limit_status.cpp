@@ -44,8 +44,9 @@ runtime::Task<json::object> rate_limit_status(Metering& meter, KeyLimits limits)
 runtime::Task<json::array> budget_status_of(Metering& meter, const Caller& caller,
                                             const std::string& user_path, std::string_view end_user) {
   BudgetIndex index(meter.plane().store());
-  const std::vector<const Budget*>& budgets = index.covering(
-      user_path, caller.tenant, caller.budget ? &*caller.budget : nullptr, {end_user, caller.key_holder()});
+  const std::vector<const Budget*>& budgets =
+      index.covering(user_path, caller.tenant, caller.budget ? &*caller.budget : nullptr,
+                     {end_user, caller.key_holder(), caller.app_path});
   std::vector<metering::Window> windows;
   windows.reserve(budgets.size());
   for (const Budget* budget : budgets)

@@ -148,6 +148,8 @@ bool is_blocked(const Principal& who, const App& app) {
 Task<Decision> judge(Call& call, const App& app, const Target& target) {
   using Verdict = Decision::Verdict;
   if (is_withheld(*call.principal, app)) {
+    if (call.principal->of_app)
+      co_return decided(Verdict::deny, "withheld", "The app's actsAsUser.mcpServers lacks " + app.name + ".");
     co_return decided(Verdict::deny, "withheld",
                       "The user has not given the server " + app.name +
                           " to this agent. The user can give it on their account page, or at a new login.");

@@ -31,6 +31,7 @@ Result<std::unique_ptr<gateway::MeteredCall>> begin_metered(Call& call, const Ap
     return Error(Code::denied, "The user's claims are not known. Log the agent in again.");
   use.has_logged_in_here = who.local.has_value();
   use.subject = metered_name(who);
+  use.acting_app = who.acting_app();
   use.app = app.name;
   use.tool = tool;
   use.request_id = call.request_id;

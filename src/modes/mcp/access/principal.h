@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "crypto/hash.h"
+#include "gateway/acting/app_tokens.h"
 #include "gateway/mode.h"
 #include "gateway/token_issuer.h"
 #include "gateway/tokens/token_memo.h"
@@ -31,7 +32,9 @@ struct Principal : gateway::VerifiedToken {
   HashKey token_hash;
   std::optional<gateway::IssuedToken> local;  // of a token of this node's provider
   rows::RowPtr key;                           // of a managed key, which is no token
+  std::optional<gateway::AppToken> of_app;    // beside `local`, of an application that acts as its user
 
+  std::string_view acting_app() const { return of_app ? std::string_view(of_app->app) : ""; }
   // Null for a caller who is no user of a connector.
   const identity::Identity* person() const {
     if (local && local->user) return &*local->user;

@@ -5,10 +5,12 @@
 
 #include "base/codec.h"
 #include "base/pattern.h"
+#include "gateway/acting/admission.h"
 #include "gateway/config.h"
 #include "gateway/tokens/bearer_phase.h"
 #include "identity/jose/strict_json.h"
 #include "identity/user_names.h"
+#include "modes/mcp/access/acting_apps.h"
 #include "modes/mcp/access/agent_keys.h"
 
 namespace kith::modes::mcp {
@@ -117,7 +119,8 @@ TokenVerifier::TokenVerifier(const gateway::ModeServices& services, const Provid
       routes_(services.routes),
       config_(config),
       users_(identity::users_of(&node_.stores)),
-      loop_(node_.ports.loop) {
+      loop_(node_.ports.loop),
+      app_tokens_(services) {
   if (!config.oauth_enabled) return;  // then the servers have not been checked
   for (const AuthorizationServerConfig& server : config.servers) add_server(services, server);
 }
@@ -154,6 +157,10 @@ Task<Strings> TokenVerifier::issuers() {
 }
 
 Task<Result<PrincipalPtr>> TokenVerifier::verify(std::string_view token) {
+  if (token.starts_with(kAppTokenPrefix)) {
+    KITH_CO_TRY(gateway::ActingUser acting, co_await app_tokens_.verify(token));
+    co_return principal_of_app(token, std::move(acting));
+  }
   PrincipalPtr principal = std::static_pointer_cast<const Principal>(memo_.find(token, 0, loop_.wall_now()));
   if (principal && principal->local) {
     KITH_CO_TRY(const bool has_changed, co_await has_other_servers(*principal));
@@ -173,6 +180,11 @@ Task<Result<PrincipalPtr>> TokenVerifier::verify(std::string_view token) {
 }
 
 Task<Result<PrincipalPtr>> TokenVerifier::find_present(const Principal& principal, bool was_reloaded) {
+  if (principal.of_app) {
+    auto finding = app_tokens_.find_user(*principal.of_app);
+    KITH_CO_TRY(gateway::ActingUser acting, co_await std::move(finding));
+    co_return principal_of_app(principal.text, std::move(acting));
+  }
   const auto takes_it = [&principal](const Server* server) {
     const Strings audiences = accepted_audiences(server->config);
     const Strings& subjects = server->config.subjects;
@@ -218,6 +230,7 @@ Task<Result<PrincipalPtr>> TokenVerifier::verify_again(PrincipalPtr former) {
 }
 
 Task<Result<bool>> TokenVerifier::has_other_servers(const Principal& principal) {
+  if (principal.of_app) co_return has_other_list(routes_, principal.of_app->app, principal.local->servers);
   if (!principal.local || !local_) co_return false;
   co_return co_await local_->has_other_servers(*principal.local);
 }
@@ -238,6 +251,11 @@ bool TokenVerifier::is_user_refused(const Principal& principal) const {
 }
 
 Task<Result<bool>> TokenVerifier::is_revoked(const Principal& principal) {
+  if (principal.of_app) {
+    const Result<PrincipalPtr> acting = co_await find_present(principal, false);
+    if (!acting && acting.error().code() != Code::unauthenticated) co_return acting.error();
+    co_return !acting;
+  }
   if (principal.key) {
     const rows::RowPtr key = present_key(node_.stores, *principal.key);
     co_return !key || !is_valid_key(*key, loop_.wall_now());
@@ -370,6 +388,36 @@ std::shared_ptr<Principal> TokenVerifier::principal_of(std::string_view token, g
   issued.claims = std::move(kept);
   principal->local = std::move(issued);
   return principal;
+}
+
+Result<PrincipalPtr> TokenVerifier::principal_of_app(std::string_view token,
+                                                     gateway::ActingUser acting) const {
+  gateway::AppToken opened = acting.token;
+  if (acting.list->servers.empty())
+    return invalid_token("the app " + opened.app + " has no actsAsUser.mcpServers");
+  std::shared_ptr<Principal> principal =
+      principal_of(token, as_issued_token(std::move(acting), local_issuer_), 0);
+  const auto keeps_out = [&principal](const Server* server) {
+    return !server->config.subjects.empty() && !matches_any(server->config.subjects, principal->subject);
+  };
+  if (const auto servers = servers_for(principal->issuer);
+      !servers.empty() && std::ranges::all_of(servers, keeps_out))
+    return invalid_token("its user is not in subjects");
+  // Who may have an agent at all is often said by the agents' client alone.
+  const identity::Identity& user = *principal->person();
+  Strings audiences;
+  bool has_other_issuer = false;
+  for (const std::unique_ptr<Server>& server : servers_) {
+    if (server->foreign) {
+      has_other_issuer |= std::ranges::count(server->foreign->connectors(), user.connector) > 0;
+    } else {
+      std::ranges::copy(accepted_audiences(server->config), std::back_inserter(audiences));
+    }
+  }
+  if (!has_other_issuer && gateway::do_clients_refuse(routes_.config, audiences, user))
+    return invalid_token("no client for agents admits its user");
+  principal->of_app = std::move(opened);
+  return PrincipalPtr(std::move(principal));
 }
 
 Result<void> TokenVerifier::take_decisions(Principal& principal, uint64_t revision) const {

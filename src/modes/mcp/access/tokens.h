@@ -45,6 +45,7 @@ class TokenVerifier {
   Result<std::shared_ptr<Principal>> verify_key(std::string_view value) const;
   // Fails when the token's audience is that of another endpoint alone.
   Result<void> check_endpoint_of(const json::object& claims) const;
+  Result<PrincipalPtr> principal_of_app(std::string_view token, gateway::ActingUser acting) const;
   Made verify_anew(std::string_view token);
   Made verify_local(const Server& server, std::string_view token);
   std::shared_ptr<Principal> principal_of(std::string_view token, gateway::IssuedToken issued,
@@ -63,6 +64,7 @@ class TokenVerifier {
   std::unique_ptr<gateway::LocalTokens> local_;
   std::string local_issuer_;
   gateway::TokenMemo memo_;
+  gateway::AppTokens app_tokens_;
 };
 
 }  // namespace kith::modes::mcp

@@ -17,6 +17,8 @@ json::object to_json(const Account& account) {
   add("revocation_url", account.client.revocation_url);
   if (!account.further_scopes.empty())
     fields["further_scopes"] = json::array(account.further_scopes.begin(), account.further_scopes.end());
+  if (!account.allowed_apps.empty())
+    fields["allowed_apps"] = json::array(account.allowed_apps.begin(), account.allowed_apps.end());
   fields["connected_ms"] = unix_ms(account.connected);
   fields["issued_ms"] = unix_ms(account.issued);
   if (account.expires != WallTime::max()) fields["expires_ms"] = unix_ms(account.expires);
@@ -35,6 +37,7 @@ Account account_of(const json::object& fields) {
   account.client.resource = find_string(fields, "resource");
   account.client.revocation_url = find_string(fields, "revocation_url");
   account.further_scopes = find_strings(fields, "further_scopes");
+  account.allowed_apps = find_strings(fields, "allowed_apps");
   account.connected = time_at(fields, "connected_ms");
   account.issued = time_at(fields, "issued_ms");
   account.expires = time_at(fields, "expires_ms", WallTime::max());

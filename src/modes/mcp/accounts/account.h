@@ -2,6 +2,7 @@
 // Bytes: docs/formats/mcp-accounts.md.
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
@@ -30,12 +31,17 @@ struct Account {
   std::string access_token, refresh_token;
   OAuthClient client;                       // without an id for a personal token
   std::vector<std::string> further_scopes;  // that were asked for because the server demanded them
+  std::vector<std::string> allowed_apps;    // that act as the user, and that the user lets use it
   WallTime connected;
   WallTime issued;  // of the access token; no two tokens of an account have the same
   WallTime expires = WallTime::max();
   bool follows_refusal = false;  // it was fetched because the server refused the last one
 
   bool is_personal() const { return client.id.empty(); }
+  // acting_app: "" for an agent, which the user has given its servers at its login.
+  bool is_open_to(std::string_view acting_app) const {
+    return acting_app.empty() || std::ranges::count(allowed_apps, acting_app) > 0;
+  }
 };
 
 json::object to_json(const Account& account);

@@ -22,6 +22,8 @@ Bytes account_body(const state::SessionKey& key, const App& app, const Account& 
   fields["server"] = server_fingerprint(app, account.is_personal());
   fields["type"] = account.is_personal() ? "personalToken" : "oauth";
   fields["connected_ms"] = unix_ms(account.connected);
+  if (!account.allowed_apps.empty())
+    fields["allowed_apps"] = json::array(account.allowed_apps.begin(), account.allowed_apps.end());
   fields["sealed"] = sealer.seal(as_bytes(json::serialize(to_json(account))), seal_binding(key));
   Bytes body(1, state::kAccountTag);
   append(body, as_bytes(json::serialize(fields)));
@@ -59,6 +61,7 @@ void read_account_body(ByteView body, AccountRecord& record) {
   record.server = find_string(fields, "server");
   record.is_personal = find_string(fields, "type") == "personalToken";
   record.connected = time_at(fields, "connected_ms");
+  record.allowed_apps = find_strings(fields, "allowed_apps");
   record.sealed = find_string(fields, "sealed");
 }
 

@@ -26,6 +26,7 @@ struct AccountRecord {
   bool is_personal = false;
   std::string server;  // server_fingerprint()
   std::string sealed;
+  std::vector<std::string> allowed_apps;  // for lists; those of the sealed account decide
   bool is_unmoved = false;  // it is still beside the sessions, although accounts are shared further now
 
   bool has_account() const { return connected != WallTime(); }

@@ -18,7 +18,8 @@ constexpr Cause kAccountProblems[] = {
     {"the user has no account there"},
     {"the server refuses the user's token"},
     {"the server refuses a token that was just refreshed, so refreshes pause for up to 30 s"},
-    {"the server demands further scopes"}};
+    {"the server demands further scopes"},
+    {"the user has not let this application use the account"}};
 constexpr Cause kNotRefreshed{"the user's token cannot be refreshed now"};
 constexpr Duration kRefreshTurn = kRefreshTimeout + 5s;
 constexpr Duration kRefreshWait = 2 * kRefreshTurn + 2s;  // a holder that hangs is overtaken
@@ -145,6 +146,7 @@ runtime::Task<Result<CredentialPtr>> Accounts::credential(const Principal& princ
     if (!account->is_personal()) (void)co_await revoke_tokens(node_, app, *account);
     co_return account_error(AccountProblem::missing);
   }
+  if (!account->is_open_to(principal.acting_app())) co_return account_error(AccountProblem::lacks_consent);
   const CredentialPtr held = credential_of(*account, app);
   const WallTime now = loop_.wall_now();
   const bool was_refused = refused != nullptr && refused->value == held->value;
@@ -164,6 +166,14 @@ runtime::Task<Result<CredentialPtr>> Accounts::credential(const Principal& princ
   account = open_account(record, sealer);
   if (!account) co_return account_error(AccountProblem::missing);
   co_return credential_of(*account, app);
+}
+
+runtime::Task<Result<WallTime>> Accounts::connection_time(const AccountOwner& owner, const App& app,
+                                                          std::string_view acting_app) {
+  KITH_CO_TRY(const AccountRecord record, co_await store.find(owner, app));
+  const bool is_open =
+      acting_app.empty() || open_account(record, sealer).value_or(Account()).is_open_to(acting_app);
+  co_return is_open ? record.connected : WallTime();
 }
 
 runtime::Task<bool> Accounts::can_step_up(const Principal& principal, const App& app, const Strings& scopes) {
@@ -222,6 +232,7 @@ runtime::Task<Accounts::Outcome> Accounts::hold_turn(const AccountOwner& owner, 
   const Result<AccountRecord> latest = co_await store.find(owner, app);
   if (latest && !latest->has_account() && refreshed) (void)co_await revoke_tokens(node_, app, *account);
   if (latest && latest->connected != record->connected) co_return Outcome();
+  if (latest) account->allowed_apps = open_account(*latest, sealer).value_or(Account()).allowed_apps;
   account->follows_refusal = was_refused;
   // The old refresh token may be spent, so a store that is away for a moment must not cost the new one.
   Result<Dot> written = Dot();
@@ -247,6 +258,8 @@ runtime::Task<Result<void>> list_accounts(AccountStore& store, const Provider& p
     row["type"] = record.is_personal ? "personalToken" : "oauth";
     row["created"] = format_rfc3339(record.connected);
     row["expires"] = format_rfc3339(record.expires);
+    if (!record.allowed_apps.empty())
+      row["allowed_apps"] = json::array(record.allowed_apps.begin(), record.allowed_apps.end());
     out.emplace_back(std::move(row));
   }
   co_return Result<void>();

@@ -13,10 +13,11 @@ std::optional<AccountOwner> owner_of(const Principal& principal);
 // Why a user's call has no token that the server takes.
 enum class AccountProblem : uint8_t {
   none,
-  missing,       // the user has no account there
-  refused,       // the token, and there is no way to another
-  paused,        // a token that was just refreshed is refused too, so the next refresh waits
-  lacks_scopes,  // that the server demands, and that the user has not been asked for
+  missing,        // the user has no account there
+  refused,        // the token, and there is no way to another
+  paused,         // a token that was just refreshed is refused too, so the next refresh waits
+  lacks_scopes,   // that the server demands, and that the user has not been asked for
+  lacks_consent,  // the user has not let this application use the account
 };
 // The code is denied.
 Error account_error(AccountProblem problem);
@@ -35,6 +36,10 @@ class Accounts {
                                                   const Credential* refused);
   // Whether a new consent would ask the user for any of these scopes for the first time.
   runtime::Task<bool> can_step_up(const Principal& principal, const App& app, const Strings& scopes);
+  // Which connection it is, so that a new one can be told from the last. Zero when there is no account, or
+  // none that is open to the application.
+  runtime::Task<Result<WallTime>> connection_time(const AccountOwner& owner, const App& app,
+                                                  std::string_view acting_app);
   // For the log and the metric. event: a constant.
   void note(const AccountOwner& owner, const App& app, std::string_view event,
             std::string_view error = {}) const;

@@ -115,6 +115,7 @@ class AccountPage {
   bool take_owner(const std::optional<json::object>& note) {
     if (note)
       owner_ = {std::string(find_string(*note, "connector")), std::string(find_string(*note, "subject"))};
+    if (note) acting_app_ = find_string(*note, "acting_app");
     return note.has_value();
   }
 
@@ -160,6 +161,7 @@ class AccountPage {
       add_scopes(scope, demanded_);
       notice.message = "For what your agent wants to do, " + app_.name + " demands further access: " + scope;
     }
+    add_consent_forms(record, notice);
     if (outbound.type == OutboundConfig::Type::oauth)
       notice.form_html += form_html("authorize", "Continue to " + app_.name);
     if (outbound.takes_personal_tokens()) {
@@ -171,6 +173,31 @@ class AccountPage {
     }
     if (record.has_account()) notice.form_html += form_html("disconnect", "Disconnect");
     co_await gateway::answer_notice(context_, std::move(notice));
+    co_return Result<void>();
+  }
+
+  void add_consent_forms(const AccountRecord& record, gateway::Notice& notice) {
+    const std::optional<Account> account = open_account(record, accounts_.sealer);
+    if (!account.value_or(Account()).is_open_to(acting_app_)) {
+      notice.message = "The application " + acting_app_ + " asks to use this account. " + notice.message;
+      if (account) notice.form_html += form_html("allow", "Allow " + acting_app_);
+    }
+    if (!account) return;
+    for (const std::string& name : account->allowed_apps)
+      notice.form_html +=
+          form_html("withdraw", "Withdraw it from " + name,
+                    R"(<input type="hidden" name="app" value=")" + escape_html(name) + "\">\n");
+  }
+
+  Task<Result<void>> set_consent(const std::string& name, bool is_given) {
+    KITH_CO_TRY(const AccountRecord record, co_await accounts_.store.find(owner_, app_));
+    std::optional<Account> account = open_account(record, accounts_.sealer);
+    if (!account || name.empty()) co_return co_await show();
+    std::erase(account->allowed_apps, name);
+    if (is_given) account->allowed_apps.push_back(name);
+    KITH_CO_TRY_VOID(co_await accounts_.store.update(record, app_, *account, accounts_.sealer));
+    accounts_.note(owner_, app_, is_given ? "allowed" : "withdrawn");
+    co_await done(is_given ? "Allowed" : "Withdrawn", "You can close this page.");
     co_return Result<void>();
   }
 
@@ -195,6 +222,9 @@ class AccountPage {
         co_return co_await authorize();
       if (action == "store" && outbound.takes_personal_tokens())
         co_return co_await store_token(form["token"]);
+      if (action == "allow") co_return co_await set_consent(acting_app_, true);
+      const std::string& named_app = form["app"];
+      if (action == "withdraw") co_return co_await set_consent(named_app, false);
       if (action == "disconnect") co_return co_await disconnect();
     }
     co_await refuse(400, "This form is invalid or has expired. Open your link again.");
@@ -225,6 +255,7 @@ class AccountPage {
     const std::string state = base64url(services_.random_key().view());
     const std::string verifier = base64url(services_.random_key().view());
     json::object note = to_json(begun);
+    if (!acting_app_.empty()) note["acting_app"] = acting_app_;
     note["verifier"] = verifier;
     note["issuer"] = server.issuer;
     if (server.sends_issuer) note["sends_issuer"] = true;
@@ -275,6 +306,9 @@ class AccountPage {
   }
 
   Task<Result<void>> keep(Account& account) {
+    KITH_CO_TRY(const AccountRecord former, co_await accounts_.store.find(owner_, app_));
+    account.allowed_apps = open_account(former, accounts_.sealer).value_or(Account()).allowed_apps;
+    if (!account.is_open_to(acting_app_)) account.allowed_apps.push_back(acting_app_);
     account.connected = services_.loop.wall_now();
     KITH_CO_TRY_VOID(co_await accounts_.store.connect(owner_, app_, account, accounts_.sealer));
     accounts_.note(owner_, app_, "connected");
@@ -325,15 +359,17 @@ class AccountPage {
   const ClientAddresses addresses_;
   Form query_;
   AccountOwner owner_;
-  Strings demanded_;  // scopes, by the link
-  size_t tab_ = 0;    // whose cookie is meant
+  Strings demanded_;        // scopes, by the link
+  std::string acting_app_;  // the application that got the link, or ""
+  size_t tab_ = 0;          // whose cookie is meant
 };
 
 }  // namespace
 
 std::string account_link(Services& services, const AccountOwner& owner, const App& app,
-                         const Strings& further_scopes) {
+                         const Strings& further_scopes, std::string_view acting_app) {
   json::object note;
+  if (!acting_app.empty()) note["acting_app"] = acting_app;
   if (!further_scopes.empty())
     note["further_scopes"] = json::array(further_scopes.begin(), further_scopes.end());
   return page_url(services, "connect", app) + "?ticket=" +

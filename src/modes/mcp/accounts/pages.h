@@ -10,9 +10,10 @@
 namespace kith::modes::mcp {
 
 // The page where the owner connects, replaces or disconnects the account. It is valid for an hour.
-// further_scopes: that the consent is to have too.
+// further_scopes: that the consent is to have too. acting_app: the application that asks for the account, or
+// "".
 std::string account_link(Services& services, const AccountOwner& owner, const App& app,
-                         const Strings& further_scopes);
+                         const Strings& further_scopes, std::string_view acting_app);
 
 bool is_account_page(std::string_view path);
 Task<void> serve_account_page(Services& services, gateway::RequestContext& context);

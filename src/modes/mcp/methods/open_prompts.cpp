@@ -39,8 +39,9 @@ Task<bool> is_step_done(Services& services, const AwaitedStep& step) {
   }
   const App* app = services.provider.find_by_tag(step.app_tag);
   if (app == nullptr) co_return true;
-  const Result<AccountRecord> record = co_await services.credentials.accounts.store.find(step.owner, *app);
-  co_return record && record->connected != step.connected;
+  const Result<WallTime> connected =
+      co_await services.credentials.accounts.connection_time(step.owner, *app, step.acting_app);
+  co_return connected&&* connected != step.connected;
 }
 
 std::string completion_frame(std::string_view elicitation_id) {

@@ -15,7 +15,7 @@ struct Services;
 struct AwaitedStep {
   std::string digest, approval_id;  // decides about a call, or else ...
   AccountOwner owner;               // ... connects an account
-  std::string app_tag;
+  std::string app_tag, acting_app;
   WallTime connected;  // of the account that they have so far
 };
 // False also when the store does not answer. The references outlive the task.

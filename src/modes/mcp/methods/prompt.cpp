@@ -45,9 +45,10 @@ bool can_open_urls(const Call& call) {
 }
 
 // Which connection it is, so that a new one can be told from one that the server refuses.
-Task<WallTime> connection_time(Services& services, const AccountOwner& owner, const App& app) {
-  const Result<AccountRecord> record = co_await services.credentials.accounts.store.find(owner, app);
-  co_return record ? record->connected : WallTime();
+Task<WallTime> connection_time(const Call& call, const AccountOwner& owner, const App& app) {
+  const Result<WallTime> connected =
+      co_await call.services.credentials.accounts.connection_time(owner, app, call.principal->acting_app());
+  co_return connected.value_or(WallTime());
 }
 
 std::string connection_fingerprint(const App& app, WallTime connected) {
@@ -73,11 +74,15 @@ std::string advice_for(AccountProblem problem, const App& app) {
            "user connects anew by opening ";
   if (problem == AccountProblem::lacks_scopes)
     return "The server " + app.name + " demands further scopes for this. The user grants them by opening ";
+  if (problem == AccountProblem::lacks_consent)
+    return "The user has to let this application use their account at " + app.name + " first, by opening ";
   return "The user has to connect their account at " + app.name + " first, by opening ";
 }
 
 std::string request_to_user(AccountProblem problem, const App& app) {
   if (problem == AccountProblem::lacks_scopes) return "Grant further access at " + app.name + ".";
+  if (problem == AccountProblem::lacks_consent)
+    return "Let this application use your account at " + app.name + ".";
   return problem == AccountProblem::refused ? app.name + " refused your token. Replace it."
                                             : "Connect your account at " + app.name + ".";
 }
@@ -175,7 +180,7 @@ bool may_connect(const Call& call, const App& app) {
 std::string connect_tool_entry(const App& app, AccountProblem problem) {
   std::string description =
       "Gives the link at which the user connects, replaces or disconnects their account at " + app.name + ".";
-  if (problem == AccountProblem::missing) {
+  if (problem == AccountProblem::missing || problem == AccountProblem::lacks_consent) {
     description = "The tools of " + app.name +
                   " need the user's own account there, which is not connected. Call this to get the link "
                   "at which the user connects it.";
@@ -209,7 +214,8 @@ Task<void> serve_connect_tool(Call& call, Reply& reply, const App& app) {
   services.auditor.record(call, app, tool, {"allow", "account link", held ? "ok" : "unconnected"});
   std::string cause;
   if (held) cause = co_await why_no_tools(call, app);
-  const std::string link = account_link(services, *owner_of(*call.principal), app, call.demanded_scopes);
+  const std::string link = account_link(services, *owner_of(*call.principal), app, call.demanded_scopes,
+                                        call.principal->acting_app());
   const std::string text = held ? "The user's account at " + app.name + " is connected." + cause +
                                       " To replace or disconnect it, the user opens " + link
                                 : "To connect their account at " + app.name + ", the user opens " + link;
@@ -224,12 +230,13 @@ Task<void> prompt_to_connect(Call& call, Reply& reply, const App& app, AccountPr
     co_return co_await say(call, reply, std::move(text));
   }
   UserPrompt prompt;
-  prompt.link = account_link(call.services, *owner, app, call.demanded_scopes);
+  prompt.link = account_link(call.services, *owner, app, call.demanded_scopes, call.principal->acting_app());
   prompt.text = advice_for(problem, app) + prompt.link;
   if (problem != AccountProblem::paused) prompt.request = request_to_user(problem, app);
   prompt.step.owner = *owner;
   prompt.step.app_tag = app.tag;
-  prompt.step.connected = co_await connection_time(call.services, *owner, app);
+  prompt.step.acting_app = call.principal->acting_app();
+  prompt.step.connected = co_await connection_time(call, *owner, app);
   prompt.state = connection_fingerprint(app, prompt.step.connected);
   const bool is_done = co_await send_prompt(call, reply, prompt);
   if (!is_done) co_return;
@@ -277,7 +284,7 @@ Task<void> take_prompt_answer(Call& call) {
   if (!has_accepted || app == nullptr || !app->settings.outbound.is_per_user() || !owner) co_return;
   const std::stop_token stop = call.stop.get_token();
   for (const MonoTime end = services.loop.now() + kPromptTimeout; services.loop.now() < end;) {
-    const WallTime connected = co_await connection_time(services, *owner, *app);
+    const WallTime connected = co_await connection_time(call, *owner, *app);
     if (connection_fingerprint(*app, connected) != before) co_return;
     if (config::holds("drain_ends_account_wait", services.routes.config.compatibility) &&
         is_node_draining(call))

@@ -89,6 +89,8 @@ Task<Result<CredentialPtr>> Credentials::get(const Principal& principal, const A
   // The identity provider must not get to see it.
   if (principal.key && app.knows_users())
     co_return Error(Code::denied, "a managed key cannot be exchanged", Side::client);
+  if (principal.of_app && app.settings.outbound.passes_token_on())
+    co_return Error(Code::denied, "the token of an application cannot be exchanged", Side::client);
   runtime::Loop& loop = node_.ports.loop;
   const HashKey key = cache_key(principal, app, terms);
   if (refused != nullptr) cache_.erase(key);

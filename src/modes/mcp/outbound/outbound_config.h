@@ -70,6 +70,8 @@ struct OutboundConfig {  // authorization.outbound
 
   // Whether each user has an account of their own at the server.
   bool is_per_user() const { return type == Type::oauth || type == Type::personal_token; }
+  // Whether the identity provider gets the caller's own token, even one that Kith has issued.
+  bool passes_token_on() const { return type == Type::token_exchange && exchange != Exchange::on_behalf_of; }
   // Whether Kith gets tokens from the server's authorization server, and no user is asked.
   bool is_without_consent() const {
     return type == Type::client_credentials || type == Type::enterprise_managed;

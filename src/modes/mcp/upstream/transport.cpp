@@ -315,7 +315,8 @@ Refusal refusal_for(const Call& call, const App& app, const ExchangeTerms& terms
         "The user's token for " + app.name +
             " cannot be refreshed at its authorization server now. Try again later. Only if that lasts, the "
             "user connects anew by opening " +
-            account_link(call.services, owner_of(*call.principal).value_or(AccountOwner()), app, {}));
+            account_link(call.services, owner_of(*call.principal).value_or(AccountOwner()), app, {},
+                         call.principal->acting_app()));
   if (error.is(kTooLarge))
     return refusal(200, kInternalError,
                    "The server " + app.name +

@@ -1,0 +1,34 @@
+// Authenticates an application that calls as its user (gateway/acting/app_tokens.h). The caller is the one
+// that the user would be with a credential of their own, and the app's list narrows it.
+#pragma once
+
+#include "gateway/acting/app_tokens.h"
+#include "modes/llm/routing/caller.h"
+
+namespace kith::modes::llm {
+
+// "" when the request has none.
+std::string_view app_token_in(const http::Headers& headers);
+
+// The user's caller, with the app's name and the path of its budgets.
+std::shared_ptr<const Caller> through_app(Caller caller, std::string_view app);
+
+// One for each loop.
+class AppCallers {
+ public:
+  // The configuration outlives this. rows: may be null.
+  AppCallers(const LlmConfig& config, const state::Rows* rows, const gateway::ModeServices& mode);
+
+  // For a request that has such a token. Fails with unauthenticated, denied or unavailable, with a message
+  // meant for the caller. The context outlives the result.
+  runtime::Task<Result<std::shared_ptr<const Caller>>> authenticate(const gateway::RequestContext& context);
+
+ private:
+  Result<Caller> caller_of_user(const gateway::RequestContext& context, const identity::Identity& who) const;
+
+  const LlmConfig& config_;
+  const state::Rows* const rows_;
+  gateway::AppTokens tokens_;
+};
+
+}  // namespace kith::modes::llm
