@@ -53,6 +53,9 @@ class Demo(ProcessTest):
             "LLM gateway",
             "kith token",
             "refused at all three nodes",
+            "under the budget /users/people/alice",
+            "the account notes-of-bob",
+            "open for him is cut",
             "All checks passed",
         ):
             self.assertIn(words, text)

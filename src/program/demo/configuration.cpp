@@ -80,7 +80,7 @@ apps:
     type: proxy
     routePatterns: ["/"]
     upstream: http://127.0.0.1:@APP_PORT@
-    headers:
+@ACTS@    headers:
       - { name: X-User, value: "{{ people.sub }}" }
       - { name: X-Name, value: "{{ people.name }}" }
       - { name: X-Email, value: "{{ people.email }}" }
@@ -120,7 +120,7 @@ apps:
 
   - name: api                      # the application's REST API as MCP tools
     type: mcpBridge
-    openapi:
+    openapi: &whoami
       baseURL: http://127.0.0.1:@APP_PORT@
       spec:
         data: |
@@ -135,6 +135,14 @@ apps:
     authorization:
       inbound:
         policies: [ { tools: [whoami], allowAll: true } ]
+
+  - name: notes                    # the same, with each user's own account
+    type: mcpBridge
+    openapi: *whoami
+    authorization:
+      inbound:
+        policies: [ { tools: [whoami], allowAll: true } ]
+      outbound: { type: personalToken, personalToken: { header: X-User, instructions: Type any word. } }
 )yaml";
 
 constexpr const char* kModels =
@@ -151,7 +159,7 @@ llm:
     url: "@ORIGIN@"
     loginApp: kith-cli
     terms:
-      - { authorization: { allowAll: true }, lifetime: 24h }
+      - { authorization: { allowAll: true }, lifetime: 24h, budget: { amount: 5 } }
 
 )yaml";
 
@@ -164,6 +172,7 @@ std::string configuration_of(const Site& site, const Node& node) {
       text.replace(at, mark.size(), value);
   };
   fill("@MODELS@", site.has_models ? kModels : "");
+  fill("@ACTS@", site.has_models ? "    actsAsUser: { models: [demo/stand-in], mcpServers: [notes] }\n" : "");
   fill("@NAME@", node.name);
   fill("@ORIGIN@", site.origin());
   const std::pair<std::string_view, uint16_t> ports[] = {{"@HTTP_PORT@", node.http_port},

@@ -5,7 +5,7 @@
 #include <csignal>
 #include <cstdlib>
 
-#include "demo/application.h"
+#include "demo/chat.h"
 #include "demo/front.h"
 #include "demo/story.h"
 #include "http/server/server.h"
@@ -89,7 +89,7 @@ class Demo {
                 Site::make(ports, front_listener->local_endpoint().port, app_listener->local_endpoint().port,
                            options_.config_keys.contains("providers")));
     const auto client = http::make_client(ports, {});
-    Application application;
+    ChatApplication application(*client, *site);
     Front front(ports.loop, *client, *site);
     http::ServerOptions server_options;
     server_options.ambiguous_paths = http::AmbiguousPaths::taken;  // the nodes decide
@@ -101,7 +101,7 @@ class Demo {
     for (Node& node : site->nodes) background.spawn(front.check_health(node, background.stop_token()));
 
     Stage stage{ports, *client, *site, narrator_, interrupt_.get_token()};
-    auto result = co_await perform(stage);
+    auto result = co_await perform(stage, application);
     if (!result && result.error().code() != Code::cancelled) log_tails_ = site->log_tails(ports.files);
 
     // The nodes go first, which ends the responses that the load balancer still relays.
@@ -113,11 +113,12 @@ class Demo {
     co_return result;
   }
 
-  runtime::Task<Result<void>> perform(Stage& stage) {
+  runtime::Task<Result<void>> perform(Stage& stage, ChatApplication& chat) {
     KITH_CO_TRY_VOID(co_await show_sessions(stage));
     KITH_CO_TRY_VOID(co_await show_modes(stage));
     if (stage.site.has_models) KITH_CO_TRY_VOID(co_await show_models(stage));
     if (stage.site.has_models) KITH_CO_TRY_VOID(co_await show_people(stage));
+    if (stage.site.has_models) KITH_CO_TRY_VOID(co_await show_chat(stage, chat));
     narrator_.say("\n " + narrator_.bold("All checks passed."));
     if (options_.once) co_return Result<void>();
     invite(stage);

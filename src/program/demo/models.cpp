@@ -6,11 +6,9 @@ namespace kith::demo {
 namespace {
 
 constexpr int kDemoRequestLimit = 6;
-constexpr std::string_view kDemoQuestion =
-    R"({"model":"demo/stand-in","max_tokens":100,"messages":[{"role":"user","content":"Who are you?"}]})";
 
 runtime::Task<Result<void>> ask_in_two_dialects(Stage& stage, Browser& client, std::string key) {
-  Request request = json_request("POST", "/v1/chat/completions", key, kDemoQuestion);
+  Request request = json_request("POST", "/v1/chat/completions", key, kStandInQuestion);
   KITH_CO_TRY(const Response chat, co_await client.send(stage.site.nodes[1].http_port, request));
   KITH_CO_TRY_VOID(chat.expect(200, "the chat request"));
   const std::string answer = chat.field("/choices/0/message/content");
@@ -26,7 +24,7 @@ runtime::Task<Result<void>> ask_in_two_dialects(Stage& stage, Browser& client, s
 }
 
 runtime::Task<Result<void>> use_up_limit(Stage& stage, Browser& client, std::string key, int admitted) {
-  const Request request = json_request("POST", "/v1/chat/completions", key, kDemoQuestion);
+  const Request request = json_request("POST", "/v1/chat/completions", key, kStandInQuestion);
   for (int round = 0; round < kDemoRequestLimit; ++round) {
     for (const Node& node : stage.site.nodes) {
       KITH_CO_TRY(const Response response, co_await client.send(node.http_port, request));
@@ -60,7 +58,7 @@ runtime::Task<Result<void>> show_models(Stage& stage) {
   request = json_request("POST", keys + "/" + made.field("/id") + "/deactivate", stage.site.master_key, "{}");
   KITH_CO_TRY(const Response ended, co_await client.send(stage.site.nodes[0].http_port, request));
   KITH_CO_TRY_VOID(ended.expect(200, "the key's deactivation"));
-  request = json_request("POST", "/v1/chat/completions", key, kDemoQuestion);
+  request = json_request("POST", "/v1/chat/completions", key, kStandInQuestion);
   KITH_CO_TRY(const Response refused, co_await client.send(stage.site.nodes[2].http_port, request));
   KITH_CO_TRY_VOID(refused.expect(401, "a request with a deactivated key"));
   stage.narrator.passed("node a deactivates the key, and node c refuses it at once");

@@ -23,18 +23,8 @@ Request account_request(std::string method, std::string_view below) {
 
 runtime::Task<Result<Response>> call_stand_in(Stage& stage, const Node& node, std::string key) {
   Browser client(stage.client, stage.site);
-  const Request request = json_request(
-      "POST", "/v1/chat/completions", key,
-      R"({"model":"demo/stand-in","max_tokens":100,"messages":[{"role":"user","content":"Hello"}]})");
+  const Request request = json_request("POST", "/v1/chat/completions", key, kStandInQuestion);
   co_return co_await client.send(node.http_port, request);
-}
-
-runtime::Task<Result<void>> administer(Stage& stage, std::string method, std::string path, std::string body) {
-  Browser admin(stage.client, stage.site);
-  const Request request =
-      json_request(std::move(method), "/admin/api/v1" + path, stage.site.master_key, body);
-  KITH_CO_TRY(const Response response, co_await admin.send(stage.site.nodes[0].http_port, request));
-  co_return response.status == 201 ? Result<void>() : response.expect(200, path);
 }
 
 // One of the user's commands, with the demo's folder in place of their home.
@@ -151,6 +141,14 @@ runtime::Task<Result<void>> expect_all_refused(Stage& stage, const Browser& bob,
 }
 
 }  // namespace
+
+runtime::Task<Result<void>> administer(Stage& stage, std::string method, std::string path, std::string body) {
+  Browser admin(stage.client, stage.site);
+  const Request request =
+      json_request(std::move(method), "/admin/api/v1" + path, stage.site.master_key, body);
+  KITH_CO_TRY(const Response response, co_await admin.send(stage.site.nodes[0].http_port, request));
+  co_return response.status == 201 ? Result<void>() : response.expect(200, path);
+}
 
 runtime::Task<Result<void>> show_people(Stage& stage) {
   stage.narrator.step("Bob gets access to models by himself, and it ends with him");

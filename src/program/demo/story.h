@@ -43,10 +43,18 @@ runtime::Task<Result<void>> show_models(Stage& stage);
 // A user's own key and login, their cost, and their end (people.cpp).
 runtime::Task<Result<void>> show_people(Stage& stage);
 
+// A request to the admin API of node a, which has to succeed (people.cpp).
+runtime::Task<Result<void>> administer(Stage& stage, std::string method, std::string path, std::string body);
+// Gives a request with the headers of the new session (tour.cpp).
+runtime::Task<Result<Request>> open_mcp_session(Browser& agent, uint16_t port, std::string_view token);
+
 // Until the load balancer takes the node for healthy. Fails when its process ends.
 runtime::Task<Result<void>> until_healthy(Stage& stage, Node& node);
 // A short pause between two tries. Fails at the deadline, with what was waited for.
 runtime::Task<Result<void>> pause_for(Stage& stage, MonoTime deadline, std::string_view what);
+
+inline constexpr std::string_view kStandInQuestion =
+    R"({"model":"demo/stand-in","max_tokens":100,"messages":[{"role":"user","content":"Who are you?"}]})";
 
 // Generous, for a slow or busy machine.
 inline constexpr Duration kTimeout = 60s;

@@ -83,17 +83,7 @@ runtime::Task<Result<std::string>> show_openid_provider(Stage& stage) {
 
 runtime::Task<Result<void>> show_mcp_gateway(Stage& stage, std::string_view token) {
   Browser agent(stage.client, stage.site);
-  Request request = json_request("POST", "/mcp", token,
-                                 R"({"jsonrpc": "2.0", "id": 1, "method": "initialize", "params": {
-      "protocolVersion": "2025-11-25", "capabilities": {}, "clientInfo": {"name": "demo", "version": "1"}}})");
-  request.headers.emplace_back("Accept", "application/json, text/event-stream");
-  KITH_CO_TRY(const Response opened, co_await agent.send(stage.site.nodes[0].http_port, request));
-  KITH_CO_TRY_VOID(opened.expect(200, "MCP's initialize"));
-  request.headers.emplace_back("Mcp-Session-Id", opened.headers.get("Mcp-Session-Id"));
-  request.headers.emplace_back("MCP-Protocol-Version", "2025-11-25");
-  request.body = R"({"jsonrpc": "2.0", "method": "notifications/initialized"})";
-  KITH_CO_TRY(const Response accepted, co_await agent.send(stage.site.nodes[2].http_port, request));
-  KITH_CO_TRY_VOID(accepted.expect(202, "MCP's notification"));
+  KITH_CO_TRY(Request request, co_await open_mcp_session(agent, stage.site.nodes[0].http_port, token));
   request.body = R"({"jsonrpc": "2.0", "id": 2, "method": "tools/call", "params": {"name": "api_whoami"}})";
   KITH_CO_TRY(const Response called, co_await agent.send(stage.site.nodes[1].http_port, request));
   if (called.body.find("clicks") == std::string::npos) co_return unexpected("the tool's result", called.body);
@@ -160,6 +150,21 @@ runtime::Task<Result<void>> show_redis_endpoint(Stage& stage) {
 }
 
 }  // namespace
+
+runtime::Task<Result<Request>> open_mcp_session(Browser& agent, uint16_t port, std::string_view token) {
+  Request request = json_request("POST", "/mcp", token,
+                                 R"({"jsonrpc": "2.0", "id": 1, "method": "initialize", "params": {
+      "protocolVersion": "2025-11-25", "capabilities": {}, "clientInfo": {"name": "demo", "version": "1"}}})");
+  request.headers.emplace_back("Accept", "application/json, text/event-stream");
+  KITH_CO_TRY(const Response opened, co_await agent.send(port, request));
+  KITH_CO_TRY_VOID(opened.expect(200, "MCP's initialize"));
+  request.headers.emplace_back("Mcp-Session-Id", opened.headers.get("Mcp-Session-Id"));
+  request.headers.emplace_back("MCP-Protocol-Version", "2025-11-25");
+  request.body = R"({"jsonrpc": "2.0", "method": "notifications/initialized"})";
+  KITH_CO_TRY(const Response accepted, co_await agent.send(port, request));
+  KITH_CO_TRY_VOID(accepted.expect(202, "MCP's notification"));
+  co_return request;
+}
 
 runtime::Task<Result<void>> show_modes(Stage& stage) {
   Browser alice(stage.client, stage.site);
