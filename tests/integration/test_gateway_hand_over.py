@@ -455,6 +455,14 @@ class BehindTls(HandOverTest):
         page = browser.open(f"{CI}:{self.nodes[0].address[1]}/echo")
         self.assert_at(page, f"https://{host_of(CI)}/echo")
 
+    def test_a_login_that_a_proxy_begins_over_http_returns_by_https(self):
+        browser = self.signed_in(WIKI.replace("http:", "https:"))
+        browser.proxies.clear()  # NGINX passes /oauth2/ on as it is
+        start = browser.get(f"{NOTES}/oauth2/start?rd={NOTES}/echo?a=1", headers={"X-Forwarded-Proto": "http"})
+        arrival = browser.get(next_url(browser.follow(start, until=is_ticket)))
+        self.assertEqual(next_url(arrival), f"https://{host_of(NOTES)}/echo?a=1")
+        self.nodes[0].wait_log("login over plain HTTP", "disableSecure")
+
     def test_a_client_cannot_choose_http_for_the_ticket(self):
         wiki = WIKI.replace("http:", "https:")
         for origin, headers in ((CI, {}), (CI, {"X-Forwarded-Proto": "http"}), (NOTES, {"X-Forwarded-Proto": "http"})):

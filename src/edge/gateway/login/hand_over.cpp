@@ -56,9 +56,14 @@ std::string arrival_path(const RequestContext& context) {
   return home.starts_with('/') ? home : "/";
 }
 
+// The browser returns to the origin that gets the cookie. Over plain HTTP it would not send a Secure cookie,
+// and would be sent to log in without end.
 void make_urls_absolute(const RequestContext& context, LoginRequest& request) {
-  for (std::string* url : {&request.return_url, &request.failure_url})
+  const std::string here = lower(context.client.origin());
+  for (std::string* url : {&request.return_url, &request.failure_url}) {
+    if (url->starts_with(here + "/")) url->erase(0, here.size());
     if (url->starts_with('/')) url->insert(0, receiving_origin(context));
+  }
 }
 
 // The application's host judges the session by its policies. If that is not enough, it comes back and names
@@ -165,6 +170,11 @@ runtime::Task<void> HandOver::begin(RequestContext& context, Ticket ticket, uint
   context.reason = "hand-over";
   if (const std::string cause = diagnose_loop(context, ticket.request); !cause.empty())
     return login_.report_loop(context, cause, std::move(ticket.request.return_url));
+  // If this host has no HTTPS, the browser never comes back, so no later step could name the cause.
+  if (context.client.peer_trusted && context.request().headers.get("X-Forwarded-Proto") == "http") {
+    if (const std::string cause = diagnose_missing_login_cookie(context); !cause.empty())
+      login_.log_.warn("login over plain HTTP", {{"host", context.client.authority}, {"error", cause}});
+  }
   const std::string& url = context.routes.config.url;
   const std::string login = seal_login(context, std::move(ticket));
   if (shares_cookie_with_login_host(context))
