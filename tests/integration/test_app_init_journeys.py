@@ -356,6 +356,18 @@ class Models(InFolder):
 
 
 class Company(InFolder):
+    def test_the_password_form_names_both_origins_if_the_proxy_hides_the_scheme(self):
+        self.init(*OWN, typed="")
+        port = self.run_.ports.next()
+        self.config.write_text(self.config.read_text().replace(":8080", f":{port}"))
+        self.start()
+        link = re.search(r"https(://\S+)", self.kith("users", "invite", "ann").stdout)[1]
+        browser = Browser("http://login.example.test").route(("127.0.0.1", port))
+        self.addCleanup(browser.close)
+        page = browser.request("POST", "http" + link, "", {"Origin": URL[1]})
+        self.assertEqual(page.status, 400)
+        self.assertIn(f"came from {URL[1]}, and arrived at http://login.example.test", page.text)
+
     def test_forward_auth_and_a_client_need_no_edit(self):
         apps = ["--forward-auth", "wiki.example.test", "--client", "grafana=https://grafana.example.test/back"]
         printed = self.init(*OWN, *apps, typed="")

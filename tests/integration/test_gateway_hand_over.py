@@ -463,6 +463,12 @@ class BehindTls(HandOverTest):
         self.assertEqual(next_url(arrival), f"https://{host_of(NOTES)}/echo?a=1")
         self.nodes[0].wait_log("login over plain HTTP", "disableSecure")
 
+    def test_the_page_at_an_unknown_host_names_both_addresses(self):
+        browser, stray = self.visitor(), "http://stray.kith.test"
+        self.assertNotIn("arrived at", browser.get(self.url + "/nothing").text)
+        self.assertNotIn(self.url, browser.get(stray + "/", headers=SCRIPT).text)
+        self.assert_page(browser.get(stray + "/"), 404, f"address is {self.url}", f"arrived at {stray}")
+
     def test_a_client_cannot_choose_http_for_the_ticket(self):
         wiki = WIKI.replace("http:", "https:")
         for origin, headers in ((CI, {}), (CI, {"X-Forwarded-Proto": "http"}), (NOTES, {"X-Forwarded-Proto": "http"})):

@@ -434,6 +434,13 @@ Gateway::Answer Gateway::access_phase(RequestContext& context) {
     if (Answer stray = login_->report_stray_step(context)) return stray;
     context.decision = "deny";
     context.reason = "no route";
+    if (context.has_login_host && is_navigation(context.request()) && !is_at_login_host(context) &&
+        !is_at_named_host(context)) {
+      return answer_error(context, 404,
+                          "There is nothing here. Kith's address is " + context.routes.config.url +
+                              ", and this request arrived at " + printable(context.client.origin()) +
+                              ". A proxy in front has to pass the header Host as the browser sent it.");
+    }
     return answer_error(context, 404, "There is nothing here.");
   }
   if (!context.request().target.raw.empty() &&

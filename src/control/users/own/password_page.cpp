@@ -42,6 +42,15 @@ constexpr std::chrono::milliseconds kWelcomeLasts = 15min;
 
 Error refused_form(std::string words) { return {Code::invalid, std::move(words), Side::client}; }
 
+// A proxy that hides the scheme or the host makes Kith's own form look like that of another site.
+Error refused_origin(const gateway::RequestContext& context) {
+  const std::string& url = context.routes.config.url;
+  if (url.empty() || context.request().headers.get("Origin") != url)
+    return refused_form("The form came from another site. Fill it in here.");
+  return refused_form("The form came from " + url + ", and arrived at " + printable(context.client.origin()) +
+                      ". Have a trusted proxy pass the headers Host and X-Forwarded-Proto.");
+}
+
 // The one error for a password link that is wrong, used or expired, and for a user who is unknown or
 // disabled.
 Error dead_link() {
@@ -220,8 +229,7 @@ class PasswordRequest {
   }
 
   Task<Result<void>> change() {
-    if (!gateway::is_from_here(context_.request(), context_.client))
-      co_return refused_form("The form came from another site. Fill it in here.");
+    if (!gateway::is_from_here(context_.request(), context_.client)) co_return refused_origin(context_);
     const Result<std::string> form = co_await http::read_form(context_.exchange, kMaxPasswordForm);
     if (!form) co_return refused_form("The request cannot be read.");
     KITH_CO_TRY_VOID(take_fields(*form));
