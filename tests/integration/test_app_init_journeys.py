@@ -372,6 +372,7 @@ class Company(InFolder):
         apps = ["--forward-auth", "wiki.example.test", "--client", "grafana=https://grafana.example.test/back"]
         printed = self.init(*OWN, *apps, typed="")
         self.assertIn("http://127.0.0.1:8080/.kith/auth", printed)
+        self.assertIn("NGINX and HAProxy ask /oauth2/auth", printed)
         self.assertIn(self.stored("grafana.secret"), printed)
         self.assertIn("kith users invite NAME --groups admin\n", printed)
         self.assert_all_is_well()

@@ -108,7 +108,8 @@ class SitePlanner {
       plan_.http_keys.emplace_back("trustedProxies: [127.0.0.1]");
     if (!asking_hosts_.empty())
       plan_.before_start += "\nLet your proxy ask http://" + local_address() +
-                            "/.kith/auth about each request for " + joined(asking_hosts_) + ".\n";
+                            "/.kith/auth about each request for " + joined(asking_hosts_) +
+                            ".\nNGINX and HAProxy ask /oauth2/auth instead.\n";
     // They come last, so that one more line at the end of the file is one more application.
     if (app_count_ > 0) plan_.blocks += "apps:\n" + lines_;
     plan_.before_start += client_values_;
