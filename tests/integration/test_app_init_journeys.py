@@ -328,6 +328,11 @@ class Models(InFolder):
             self.assertEqual(self.shown()["llm"]["selfService"]["terms"][0].get("teams", []), teams)
             self.assertEqual("Without --team" in printed, not teams)
 
+    def test_a_server_with_unknown_prices_draws_a_note_on_budgets(self):
+        for kind, has_note in (("ollama", False), ("compatible", True)):
+            printed = self.init("--force", *URL, "--budget", "50", "--models", f"lab={kind},http://127.0.0.1:9/v1")
+            self.assertEqual("Budgets do not count" in printed, has_note, printed)
+
     def test_applications_and_tools_go_with_them_behind_each_login(self):
         mail = ["--smtp", "smtp.example.test:465", "--mail-from", "login@example.test"]
         for login in (URL, [*OWN, *mail], GOOGLE, OIDC):

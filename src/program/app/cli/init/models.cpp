@@ -25,6 +25,14 @@ constexpr InitFlag kTeamFlag{
 
 bool is_self_hosted_type(std::string_view type) { return type == "ollama" || type == "vllm"; }
 
+bool may_lack_prices(const InitModelProvider& provider) {
+  return !provider.base_url.empty() && !is_self_hosted_type(provider.type);
+}
+
+constexpr std::string_view kUnpricedModelsNote =
+    "Budgets do not count a model whose price Kith can neither find nor estimate.\n"
+    "`kith status` names such a model after its first call; then set its price.\n";
+
 // The configuration's own check knows the types. No message quotes the value, in case somebody put a key
 // there.
 Result<InitModelProvider> parse_model_provider(const std::string& value) {
@@ -112,6 +120,7 @@ Result<std::vector<InitModelProvider>> plan_models(Interview& interview, InitPla
                        "/.kith/account\nor run `kith login " + plan.url + "`. " +
                        source_of_teams(connector, !teams.empty());
   plan.after_start.push_back({"To see what each team has spent:", "kith admin usage get teams days=30"});
+  if (std::ranges::any_of(providers, may_lack_prices)) plan.before_start += kUnpricedModelsNote;
   return providers;
 }
 
