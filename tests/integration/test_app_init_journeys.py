@@ -333,6 +333,9 @@ class Models(InFolder):
             printed = self.init("--force", *URL, "--budget", "50", "--models", f"lab={kind},http://127.0.0.1:9/v1")
             self.assertEqual("Budgets do not count" in printed, has_note, printed)
 
+    def test_the_help_says_that_they_need_a_budget(self):
+        self.assertIn("required with --models", " ".join(self.kith("init", "--help").stdout.split()))
+
     def test_applications_and_tools_go_with_them_behind_each_login(self):
         mail = ["--smtp", "smtp.example.test:465", "--mail-from", "login@example.test"]
         for login in (URL, [*OWN, *mail], GOOGLE, OIDC):

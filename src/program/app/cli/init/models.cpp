@@ -17,7 +17,7 @@ constexpr InitFlag kModelsFlag{
     "may be repeated",
     "A model provider, such as anthropic, openai, ollama, stand-in or lab=compatible,http://10.0.0.5/v1",
     true};
-constexpr InitFlag kBudgetFlag{"--budget", "The US dollars that each person may spend in a month",
+constexpr InitFlag kBudgetFlag{"--budget", "Each person's US dollars a month; required with --models",
                                "Each person's monthly budget in US dollars"};
 constexpr InitFlag kTeamFlag{
     "--team", "A group that is a team, such as web or 'team-*' (own users: all); may be repeated",
