@@ -153,7 +153,7 @@ class Protect(InFolder):
 
     def test_bad_values_write_nothing(self):
         for words, reason in [
-            ([*URL, *WIKI], "--provider is missing"),
+            ([*URL, *WIKI], "--provider is missing; give --provider own"),
             ([*GOOGLE[2:], *WIKI], "--url is missing"),
             (["--url", "https://login.example.test/path", *GOOGLE[2:], *WIKI], "an origin"),
             ([*URL, "--provider", "gogle"], "google, entra"),

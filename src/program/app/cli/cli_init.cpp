@@ -57,7 +57,7 @@ Result<Journey> choose_journey(Interview& interview) {
   for (auto journey = all.rbegin(); journey != all.rend(); ++journey)
     if (journey->is_chosen(interview)) return *journey;
   if (!interview.may_ask())
-    return Error(Code::invalid, "--provider is missing; `kith init --ask` asks for it");
+    return Error(Code::invalid, "--provider is missing; give --provider own, or run `kith init --ask`");
   std::vector<std::string> names;
   for (const Journey& journey : all) {
     names.emplace_back(journey.name);
