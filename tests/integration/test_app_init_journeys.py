@@ -157,6 +157,7 @@ class Protect(InFolder):
             ([*GOOGLE[2:], *WIKI], "--url is missing"),
             (["--url", "https://login.example.test/path", *GOOGLE[2:], *WIKI], "an origin"),
             ([*URL, "--provider", "gogle"], "google, entra"),
+            ([*URL, "--provider", "ldap"], "--provider own; for a directory, see docs/guides/ldap-connector.md"),
             ([*URL, "--provider", "google", "--client-id", "1", *WIKI], "--tenant is missing"),
             ([*URL, "--provider", "entra", "--tenant", "common"], "Directory (tenant) ID"),
             ([*GOOGLE[:-1], "<kith.master-key>", *WIKI], "--client-id"),

@@ -127,7 +127,9 @@ Result<void> plan_protect(Interview& interview, FirstSecrets& secrets, InitPlan&
 
 Result<void> check_provider_type(const std::string& type) {
   if (std::ranges::count(kInitProviders, type, &InitProvider::type) > 0) return {};
-  return unexpected_value(type, "google, entra, okta or oidc");
+  return unexpected_value(type,
+                          "google, entra, okta or oidc (for users in Kith, give --provider own; for a "
+                          "directory, see docs/guides/ldap-connector.md)");
 }
 
 Result<void> plan_provider(Interview& interview, InitPlan& plan, const std::string& type) {
