@@ -307,6 +307,9 @@ class Tools(InFolder):
         (self.folder / "bridge.yaml").write_text("mine")
         self.assertIn("bridge.yaml exists", self.kith("init", *URL, *self.STDIO).stderr)
 
+    def test_the_help_says_which_tools_are_listed(self):
+        self.assertIn("listed under pinTools", " ".join(self.kith("admin", "mcp-tools", "--help").stdout.split()))
+
 
 class Models(InFolder):
     MODELS = ["--models", "anthropic", "--budget", "50"]

@@ -135,7 +135,7 @@ admin::RowKind tool_pin_kind() {
           .path = "mcp-tools",
           .schema = "McpTool",
           .noun = "an MCP tool",
-          .plural = "MCP tools",
+          .plural = "the MCP tools that clients have listed under pinTools",
           .writer = admin::Role::admin,
           .prepare = prepare_pin,
           .describe = describe_pin,
