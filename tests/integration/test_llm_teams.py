@@ -51,6 +51,7 @@ FOR_TEAMS = {
     "GET /budgets/status",
     "GET /budgets/forecast",
     "GET /budgets/forecast/{id}",
+    *(f"GET /access{rest}" for rest in ("", "/export", "/resources")),
     "GET /auth/me",
     "GET /openapi.json",
 }

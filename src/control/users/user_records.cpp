@@ -14,6 +14,7 @@
 #include "identity/user_names.h"
 #include "users/factor_rows.h"
 #include "users/sealed_subjects.h"
+#include "users/stated_claims.h"
 
 namespace kith::users {
 namespace {
@@ -70,6 +71,11 @@ UserRecord record_of(const Identity& identity, std::string id) {
     }
   }
   return user;
+}
+
+bool has_same_claims(const UserRecord& one, const UserRecord& other) {
+  return std::tie(one.username, one.email, one.groups, one.roles) ==
+         std::tie(other.username, other.email, other.groups, other.roles);
 }
 
 Claimant claimant_of(const Identity& identity) {
@@ -327,10 +333,18 @@ UserRecord UserRecords::continued(UserRecord user, const Identity& identity) con
     std::ranges::sort(user.roles);
     user.roles.resize(std::min(user.roles.size(), kMaxKeptRoles));
   }
-  const bool keeps_groups = identity::has_unread_groups(settings_of(user.connector).get(), identity.claims);
-  const std::optional<UserRecord> former = record(user.connector, user.subject, keeps_groups);
+  const identity::ConnectorConfig settings = settings_of(user.connector);
+  // The check of an admin token's maker has no issuer, and a continuity connector has mapped the claims.
+  const bool is_as_stated = !identity.issuer.empty() && identity.connector == user.connector;
+  if (is_as_stated && settings && settings->type != "local")
+    user.stated = stated_claims(identity, user, has_transient_name(identity) ? "" : settings->name_claim(),
+                                role_claim_);
+  const bool keeps_groups = identity::has_unread_groups(settings.get(), identity.claims);
+  const std::optional<UserRecord> former =
+      record(user.connector, user.subject, keeps_groups || !is_as_stated);
   if (!former) return user;
   if (keeps_groups) user.groups = former->groups;
+  if (!is_as_stated && has_same_claims(user, *former)) user.stated = former->stated;
   user.password = former->password;
   for (const std::vector<std::string>* values : {&former->roles, &former->lost_roles}) {
     for (const std::string& value : *values) {
@@ -385,7 +399,8 @@ Result<void> UserRecords::admit(Identity& identity, Proof proof) {
   const bool is_recorded = proof == Proof::login ? !id.empty() || !has_transient_name(identity)
                                                  : proof == Proof::none && is_new_id;
   if (!is_recorded || !may_write()) return {};
-  const UserRecord user = continued(record_of(identity, id), identity);
+  UserRecord user = continued(record_of(identity, id), identity);
+  if (proof != Proof::login) user.stated.clear();
   write_record(user, is_of_directory(identity));
   if (proof == Proof::login && !stamp.empty())
     take_password(identity, stamp, identity.authenticated, identity.authenticated);

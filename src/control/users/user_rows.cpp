@@ -87,6 +87,7 @@ std::string encode_user(const UserRecord& user) {
   if (!user.roles.empty()) fields["roles"] = json::array(user.roles.begin(), user.roles.end());
   if (!user.lost_roles.empty())
     fields["lost_roles"] = json::array(user.lost_roles.begin(), user.lost_roles.end());
+  if (!user.stated.empty()) fields["stated"] = user.stated;
   json::array groups(user.groups.begin(), user.groups.end());
   if (const std::string plain = json::serialize(groups); plain.size() > kPlainGroupsBytes) {
     fields["groups"] = base64(deflate_bytes(as_bytes(plain)));
@@ -114,7 +115,8 @@ std::optional<UserRecord> decode_user(std::string_view body, bool with_groups) {
                   .is_email_unverified = flag_of(*fields, "unverified"),
                   .password = text("password"),
                   .roles = find_strings(*fields, "roles"),
-                  .lost_roles = find_strings(*fields, "lost_roles")};
+                  .lost_roles = find_strings(*fields, "lost_roles"),
+                  .stated = object_at(*fields, "stated")};
   if (user.connector.empty() || user.subject.empty()) return std::nullopt;
   if (!with_groups) return user;
   std::optional<std::vector<std::string>> groups = groups_in(*fields);

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/json.h"
 #include "base/wire_numbers.h"
 #include "rows/row.h"
 #include "store/session_state.h"
@@ -44,6 +45,7 @@ struct UserRecord {
   std::string password{};
   // The values of admin.roleClaim (unless that is `groups`), and the values that the user has since lost.
   std::vector<std::string> roles{}, lost_roles{};
+  json::object stated{};  // as in stated_claims.h. Empty for a local user, and before the first login
   bool operator==(const UserRecord&) const = default;
 };
 

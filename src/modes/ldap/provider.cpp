@@ -4,7 +4,9 @@
 
 #include "config/level_rules.h"
 #include "gateway/config.h"
+#include "gateway/review/resource.h"
 #include "identity/connectors/local/local_connector.h"
+#include "identity/factors/settings.h"
 #include "modes/ldap/connection.h"
 #include "modes/ldap/service.h"
 #include "modes/ldap/standing.h"
@@ -12,7 +14,21 @@
 namespace kith::modes::ldap {
 namespace {
 
-class ProviderFactory final : public gateway::ModeFactory {
+namespace review = gateway::review;
+
+// No policy stands between a user of the connector and a bind.
+review::Answer foresee_bind(const ProviderConfig& config, const gateway::GatewayConfig& whole,
+                            const review::Login& login) {
+  const identity::Identity* user = login.user();
+  if (user == nullptr) return config.allow_anonymous ? review::allowed("to search") : review::Answer();
+  if (config.bind_hook) return review::left_to_hook();
+  const identity::ConnectorSettings* own =
+      identity::find_settings(whole.connectors, identity::provider_of(*user));
+  if (user->connector != config.connector || own == nullptr || !own->has_directory()) return {};
+  return review::allowed(requires_factor(*own, user->claims) ? "with a second factor" : "");
+}
+
+class ProviderFactory final : public gateway::ModeFactory, private gateway::AccessSource {
  public:
   std::unique_ptr<gateway::Mode> make(const gateway::ModeServices& services) override {
     return std::make_unique<Service>(services, provider);
@@ -35,6 +51,14 @@ class ProviderFactory final : public gateway::ModeFactory {
       };
     }
     return all;
+  }
+
+  gateway::AccessSource* access_source() override { return provider.config.enabled ? this : nullptr; }
+  void add_resources(const gateway::Routes& routes, const gateway::App& /*app*/,
+                     std::vector<review::Resource>& out) const override {
+    out.push_back(review::client_resource(
+        std::string(provider.config.type()),
+        std::bind_front(foresee_bind, std::cref(provider.config), std::cref(routes.config))));
   }
 
   Provider provider;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "modes/llm/self_service/key_service.h"
+#include "modes/llm/self_service/model_access.h"
 #include "modes/llm/serving/front.h"
 #include "modes/llm/serving/tool_meter.h"
 
@@ -21,10 +22,12 @@ class GatewayFactory final : public KeyService, public gateway::ToolMeters {
     return llm::make_tool_meter(node_, services);
   }
   gateway::ToolMeters* tool_meters() override { return this; }
+  gateway::AccessSource* access_source() override { return &access_; }
   const NodeServices& node() const override { return node_; }
 
  private:
   NodeServices node_;
+  ModelAccess access_{node_};
 };
 
 // Null when this node serves no models.

@@ -5,6 +5,7 @@
 #include "admin/access/known_users.h"
 #include "gateway/agent_servers.h"
 #include "modes/mcp/access/admission.h"
+#include "modes/mcp/access/tool_access.h"
 #include "modes/mcp/accounts/accounts.h"
 #include "modes/mcp/accounts/discovery.h"
 #include "modes/mcp/approvals/desk.h"
@@ -96,6 +97,7 @@ class McpFactory final : public gateway::ModeFactory, public gateway::AgentServe
 
   const Provider& provider() const { return *provider_; }
   gateway::AgentServers* agent_servers() override { return this; }
+  gateway::AccessSource* access_source() override { return &access_; }
   gateway::AccountSection* account_section() override { return &desk_; }
 
   std::unique_ptr<gateway::Mode> make(const gateway::ModeServices& services) override {
@@ -176,6 +178,7 @@ class McpFactory final : public gateway::ModeFactory, public gateway::AgentServe
 
  private:
   const std::shared_ptr<const Provider> provider_;
+  ToolAccess access_{*provider_};
   const state::Stores& stores_;
   const std::shared_ptr<NodeState> state_;
   ApprovalDesk desk_;

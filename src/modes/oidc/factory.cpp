@@ -4,6 +4,7 @@
 
 #include "gateway/config.h"
 #include "gateway/token_issuer.h"
+#include "modes/oidc/client_access.h"
 #include "modes/oidc/clients/registration.h"
 #include "modes/oidc/endpoints.h"
 #include "modes/oidc/grants/agents_section.h"
@@ -100,6 +101,7 @@ class ProviderFactory final : public gateway::ModeFactory,
     return make_endpoints(services, *provider_, *state_, secrets_ ? secrets_ : services.node.cookie_keys);
   }
   gateway::TokenIssuer* token_issuer() override { return this; }
+  gateway::AccessSource* access_source() override { return &access_; }
   gateway::AccountSection* account_section() override { return this; }
 
   Task<Result<Content>> describe_section(gateway::AccountUser user) override {
@@ -288,6 +290,7 @@ class ProviderFactory final : public gateway::ModeFactory,
   }
 
   const std::shared_ptr<const Provider> provider_;
+  ClientAccess access_{*provider_};
   const std::shared_ptr<const state::CookieKeys> secrets_;
   std::mutex names_mutex_;
   std::optional<gateway::Sealer> names_;  // only opens, so any loop may use it under the mutex

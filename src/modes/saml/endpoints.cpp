@@ -3,6 +3,7 @@
 #include "gateway/answers.h"
 #include "gateway/login/login.h"
 #include "gateway/logout/logout.h"
+#include "modes/saml/client_access.h"
 #include "modes/saml/single_logout.h"
 #include "modes/saml/single_sign_on.h"
 #include "platform/limits.h"
@@ -98,6 +99,7 @@ class ProviderFactory final : public gateway::ModeFactory {
   std::unique_ptr<gateway::Mode> make(const gateway::ModeServices& services) override {
     return std::make_unique<Endpoints>(services, *provider_, *pool_);
   }
+  gateway::AccessSource* access_source() override { return &access_; }
 
   Task<Result<void>> add_holdings(runtime::Loop& loop, const std::vector<std::string>& connectors,
                                   const std::string& subject, json::object& holdings) override {
@@ -109,6 +111,7 @@ class ProviderFactory final : public gateway::ModeFactory {
 
  private:
   const std::shared_ptr<const Provider> provider_;
+  ClientAccess access_{*provider_};
   const std::shared_ptr<runtime::Pool> pool_;
 };
 

@@ -14,19 +14,26 @@ bool has_any_of(ClaimValues values, const std::vector<std::string>& wanted) {
   return std::ranges::find_first_of(values, wanted) != values.end();
 }
 
-Role general_role(const AdminAccess& access, ClaimValues values) {
+Role role_in_team(const rows::Row& team, ClaimValues values) {
+  return role_among(roles_of_team(team), values);
+}
+
+}  // namespace
+
+Role role_among(const AdminAccess& access, ClaimValues values) {
   if (has_any_of(values, access.admins)) return Role::admin;
   if (has_any_of(values, access.operators)) return Role::operator_;
   return has_any_of(values, access.viewers) ? Role::viewer : Role::none;
 }
 
-Role role_in_team(const rows::Row& team, ClaimValues values) {
+AdminAccess roles_of_team(const rows::Row& team) {
   const json::object fields = state::fields_of(team);
-  if (has_any_of(values, find_strings(fields, "operators"))) return Role::operator_;
-  return has_any_of(values, find_strings(fields, "viewers")) ? Role::viewer : Role::none;
+  AdminAccess roles;
+  roles.admins.clear();
+  roles.operators = find_strings(fields, "operators");
+  roles.viewers = find_strings(fields, "viewers");
+  return roles;
 }
-
-}  // namespace
 
 Role role_named(std::string_view name) {
   for (const Role role : {Role::viewer, Role::operator_, Role::admin})
@@ -35,7 +42,7 @@ Role role_named(std::string_view name) {
 }
 
 Role role_of(const ControlPlane& plane, std::span<const std::string> values, std::string_view team) {
-  const Role general = general_role(plane.config().admin, values);
+  const Role general = role_among(plane.config().admin, values);
   const rows::RowPtr row = team.empty() ? nullptr : plane.store().find(kTeamKind, team);
   return row ? std::max(general, role_in_team(*row, values)) : general;
 }

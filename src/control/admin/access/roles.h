@@ -10,6 +10,10 @@ namespace kith::admin {
 
 Role role_named(std::string_view name);  // none for any other text
 
+// The greatest role whose list has one of the values.
+Role role_among(const AdminAccess& access, std::span<const std::string> values);
+AdminAccess roles_of_team(const rows::Row& team);  // only its lists are set
+
 // The greater of the general role and that in the team. team: empty for the general role alone.
 Role role_of(const ControlPlane& plane, std::span<const std::string> values, std::string_view team);
 

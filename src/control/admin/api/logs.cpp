@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "admin/api/audit_names.h"
+#include "admin/api/csv.h"
 #include "admin/api/parameters.h"
 #include "base/text.h"
 
@@ -53,16 +54,6 @@ runtime::Task<ControlReply> list_log(ControlPlane& plane, const LogKind& log, Co
 
 // ---------------------------------------------------------------- CSV (RFC 4180)
 
-// A spreadsheet takes a cell that begins like a formula for one, quoted or not, unless an apostrophe comes
-// first.
-bool looks_like_formula(std::string_view text) {
-  if (text.empty() || static_cast<uint8_t>(text.front()) < ' ') return !text.empty();
-  text.remove_prefix(std::min(text.find_first_not_of(' '), text.size()));
-  for (const std::string_view sign : {"=", "+", "-", "@", "＝", "＋", "－", "＠"})
-    if (text.starts_with(sign)) return true;
-  return !text.empty() && static_cast<uint8_t>(text.front()) < ' ';
-}
-
 void append_cell(std::string& out, const json::value* value) {
   if (value == nullptr || value->is_null()) return;
   if (value->is_double()) {
@@ -75,9 +66,7 @@ void append_cell(std::string& out, const json::value* value) {
     return;
   }
   const std::string text = value->is_string() ? std::string(value->get_string()) : json::serialize(*value);
-  out += looks_like_formula(text) ? "\"'" : "\"";
-  for (const char c : text) out.append(c == '"' ? 2 : 1, c == '\0' ? ' ' : c);
-  out += '"';
+  append_csv_text(out, text);
 }
 
 class CsvExport {

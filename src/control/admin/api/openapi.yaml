@@ -768,6 +768,64 @@ paths:
           description: OK
           content: {application/json: {schema: {type: object}}}
         default: {$ref: "#/components/responses/Error"}
+  /access:
+    get:
+      operationId: listAccess
+      summary: Who can use what. What is denied has no row.
+      x-role: operator
+      x-teams: true
+      parameters:
+        - $ref: "#/components/parameters/AccessUser"
+        - $ref: "#/components/parameters/AccessConnector"
+        - $ref: "#/components/parameters/AccessKind"
+        - $ref: "#/components/parameters/AccessName"
+        - $ref: "#/components/parameters/AccessPart"
+        - {name: limit, in: query, description: A page ends after a whole person., schema: {type: integer, minimum: 1, maximum: 10000, default: 1000}}
+        - {name: after, in: query, description: The last page's `next`., schema: {type: string}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/AccessPage"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /access/export:
+    get:
+      operationId: exportAccess
+      summary: The same as CSV, without pages.
+      x-role: operator
+      x-teams: true
+      parameters:
+        - $ref: "#/components/parameters/AccessUser"
+        - $ref: "#/components/parameters/AccessConnector"
+        - $ref: "#/components/parameters/AccessKind"
+        - $ref: "#/components/parameters/AccessName"
+        - $ref: "#/components/parameters/AccessPart"
+        - {name: format, in: query, schema: {type: string, enum: [csv, jsonl]}}
+      responses:
+        "200":
+          description: OK
+          content: {text/csv: {schema: {type: string}}, application/x-ndjson: {schema: {type: string}}}
+        default: {$ref: "#/components/responses/Error"}
+  /access/resources:
+    get:
+      operationId: listAccessResources
+      summary: The kinds, names and parts of that table.
+      x-role: operator
+      x-teams: true
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
+  /access/changes:
+    get:
+      operationId: previewReload
+      summary: Who would gain or lose what by this node's edited file.
+      x-role: admin
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/AccessChanges"}}}
+        default: {$ref: "#/components/responses/Error"}
   /explain:
     get:
       operationId: explainRequest
@@ -902,6 +960,11 @@ components:
     MissingNodes: {description: "The nodes whose data is missing, percent-encoded, with commas between.", schema: {type: string}}
     Total: {description: How many rows match., schema: {type: integer}}
   parameters:
+    AccessUser: {name: user, in: query, description: "A subject, user name or address.", schema: {type: string}}
+    AccessConnector: {name: connector, in: query, schema: {type: string}}
+    AccessKind: {name: kind, in: query, schema: {type: string, enum: [app, client, model, tool, role]}}
+    AccessName: {name: name, in: query, schema: {type: string}}
+    AccessPart: {name: part, in: query, description: "Any path, model or tool of `name`.", schema: {type: string}}
     Id:
       name: id
       in: path
@@ -954,6 +1017,51 @@ components:
         error: {type: [string, "null"]}
         next_try: {type: [string, "null"], format: date-time}
         warning: {type: [string, "null"], description: What the status says of it.}
+    AccessPage:
+      type: object
+      properties:
+        next: {type: [string, "null"]}
+        rows:
+          type: array
+          items:
+            type: object
+            properties:
+              who: {type: string, enum: [anonymous, user, unseen]}
+              connector: {type: string}
+              subject: {type: string}
+              user: {type: string}
+              email: {type: string}
+              kind: {type: string}
+              name: {type: string}
+              part: {type: string}
+              access: {type: string, enum: [allow, unknown]}
+              note: {type: string}
+    AccessChanges:
+      type: object
+      properties:
+        people: {type: integer}
+        alerts:
+          type: array
+          items:
+            type: object
+            properties:
+              code: {type: string, enum: [locks_out_author, opens_to_anonymous]}
+              text: {type: string}
+        changes:
+          type: array
+          items:
+            type: object
+            properties:
+              kind: {type: string}
+              name: {type: string}
+              part: {type: string}
+              change: {type: string, enum: [gains, loses, unknown]}
+              who: {type: string, enum: [anonymous, user, unseen]}
+              count: {type: integer}
+              users: {type: array, maxItems: 100, items: {type: object}}
+              note: {type: string}
+              text: {type: string}
+        more: {type: integer, description: Changes beyond the first 1000.}
     ConfigurationChange:
       type: object
       required: [text]
@@ -966,7 +1074,7 @@ components:
           additionalProperties: {type: string}
         base: {type: integer, minimum: 0, description: The change is refused unless this version is the current one.}
         comment: {type: string, maxLength: 200}
-        dry_run: {type: boolean, default: false, description: "Every node checks it, and nothing changes."}
+        dry_run: {type: boolean, default: false, description: "Every node checks it, and nothing changes. The response has `access`, as AccessChanges."}
     NewApplication:
       type: object
       required: [type]

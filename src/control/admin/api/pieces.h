@@ -11,12 +11,16 @@ namespace kith::admin {
 
 // Runs the job in the pool, and waits for a place there while its queue is full.
 template <class T>
-runtime::Task<T> in_pool(runtime::Ports& ports, std::function<T()> job) {
+runtime::Task<T> in_pool(runtime::Loop& loop, runtime::Pool& pool, std::function<T()> job) {
   for (;;) {
-    std::optional<T> done = co_await runtime::run_in_pool<T>(ports.loop, ports.pool, job);
+    std::optional<T> done = co_await runtime::run_in_pool<T>(loop, pool, job);
     if (done) co_return std::move(*done);
-    (void)co_await runtime::sleep(ports.loop, 10ms);
+    (void)co_await runtime::sleep(loop, 10ms);
   }
+}
+template <class T>
+runtime::Task<T> in_pool(runtime::Ports& ports, std::function<T()> job) {
+  return in_pool<T>(ports.loop, ports.pool, std::move(job));
 }
 
 // A response with one text for each row, rendered piece by piece as the client reads.

@@ -19,6 +19,8 @@ runtime::Task<void> serve_stored_response(CallContext& ctx, std::string_view res
 // id: what follows /v1/models/, still encoded; empty for the list.
 runtime::Task<void> serve_models(CallContext& ctx, std::string_view id);
 
+// All that GET /v1/models may list.
+NameSet all_model_names(const Catalog& catalog, const LlmConfig& config);
 // The names that a caller with a user path of its own may put into `model`.
 Strings usable_models(const LlmConfig& config, const Catalog& catalog, const Caller& caller);
 

@@ -11,22 +11,6 @@
 namespace kith::modes::llm {
 namespace {
 
-NameSet all_model_names(const Catalog& catalog, const LlmConfig& config) {
-  NameSet names;
-  for (const auto& [name, alias] : *catalog.aliases.items) names.insert(name);
-  for (const auto& [name, combo] : *catalog.combos.items) names.insert(name);
-  if (config.lists_only_aliases) return names;
-  for (const auto& [name, provider] : *catalog.providers.items) {
-    if (!provider.problem.empty()) continue;
-    Strings places = {name};
-    for (const auto& [pool_name, pool] : *catalog.pools.items)
-      if (std::ranges::find(pool.names(), name) != pool.names().end()) places.push_back(pool_name);
-    for (const std::string& model : models_of(catalog, provider))
-      for (const std::string& place : places) names.insert(std::string(place).append("/").append(model));
-  }
-  return names;
-}
-
 // Empty when the caller may not use it.
 json::object describe_model(const CallContext& ctx, std::string_view name, ModelFinder& finder) {
   Plan plan;
@@ -79,6 +63,22 @@ json::object find_model(const CallContext& ctx, const std::string& name) {
 }
 
 }  // namespace
+
+NameSet all_model_names(const Catalog& catalog, const LlmConfig& config) {
+  NameSet names;
+  for (const auto& [name, alias] : *catalog.aliases.items) names.insert(name);
+  for (const auto& [name, combo] : *catalog.combos.items) names.insert(name);
+  if (config.lists_only_aliases) return names;
+  for (const auto& [name, provider] : *catalog.providers.items) {
+    if (!provider.problem.empty()) continue;
+    Strings places = {name};
+    for (const auto& [pool_name, pool] : *catalog.pools.items)
+      if (std::ranges::find(pool.names(), name) != pool.names().end()) places.push_back(pool_name);
+    for (const std::string& model : models_of(catalog, provider))
+      for (const std::string& place : places) names.insert(std::string(place).append("/").append(model));
+  }
+  return names;
+}
 
 Strings usable_models(const LlmConfig& config, const Catalog& catalog, const Caller& caller) {
   const Planner planner(config, catalog, &caller, caller.user_path);

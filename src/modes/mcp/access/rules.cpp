@@ -200,7 +200,19 @@ Result<Policies> Policies::compile(const std::vector<PolicyConfig>& policies) {
   return compiled;
 }
 
+bool Policies::is_unknown(const Reference& reference, const Input& input) {
+  if (reference.source == Reference::Source::name) return input.target.name.find('*') != std::string::npos;
+  if (reference.source == Reference::Source::arguments || reference.path == "scope") return true;
+  if (input.doubt->knows(reference.path)) return false;
+  input.doubt->claim = "token." + reference.path;
+  return true;
+}
+
 bool Policies::holds(const Condition& condition, const Input& input, bool in_doubt) {
+  if (input.doubt != nullptr && std::ranges::any_of(condition.references, [&input](const Reference& one) {
+        return is_unknown(one, input);
+      }))
+    return in_doubt != input.doubt->favors_caller;
   std::vector<identity::Identity> holder(1);
   holder.front().connector = kValuesName;
   const json::array* items = nullptr;  // of the one argument that may be a list ...

@@ -9,6 +9,7 @@
 // enough.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -59,12 +60,20 @@ class Policies {
   bool empty() const { return policies_.empty(); }
   bool reads_arguments() const { return reads_arguments_; }
 
+  // For a call that nobody has made: its arguments, its scopes and some claims are not known, nor is the name
+  // of a tool that a pattern stands for. All conditions on those count for the caller, or all against.
+  struct Doubt {
+    const std::function<bool(std::string_view claim)>& knows;
+    bool favors_caller = false;
+    std::string claim{};  // gets an unknown one that was asked for
+  };
   struct Input {
     const Target& target;
     const json::object& claims;
     const Strings& scopes;
     const json::object& arguments;
     const OtherNames* others = nullptr;  // of the target
+    Doubt* doubt = nullptr;
   };
   Decision judge(const Input& input) const;
   // Whether the rules of any policy hold, whatever it names. The target is a listing.
@@ -95,6 +104,7 @@ class Policies {
   Result<void> number_references(gateway::Template& operand, std::vector<Reference>& references);
   Result<std::vector<Rule>> compile_rules(const std::vector<gateway::Rule>& given);
   Decision judge_by(const Policy& policy, const Input& input) const;
+  static bool is_unknown(const Reference& reference, const Input& input);
   static bool holds(const Condition& condition, const Input& input, bool in_doubt);
   static bool holds(const Rule& rule, const Input& input, bool in_doubt);
   static bool passes(const Policy& policy, const Input& input);

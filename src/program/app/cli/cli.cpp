@@ -434,6 +434,19 @@ void add_report_options(CLI::App& sub, NodeOptions& options) {
   add_node_options(sub, options);
 }
 
+void declare_access(CLI::App& app, const Declare& command, NodeOptions& options, NodeCommands& node) {
+  CLI::App* access = command(app, "access", "List who can use which apps, clients, models, tools and roles",
+                             [&] { return node.review_access(); });
+  access->add_option("--user", options.access["user"], "Select by subject, user name or address");
+  access->add_option("--connector", options.access["connector"], "Select by connector");
+  access->add_option("--kind", options.access["kind"], "Select by kind")
+      ->check(CLI::IsMember({"app", "client", "model", "tool", "role"}));
+  CLI::Option* name = access->add_option("--name", options.access["name"], "Select an app, a role, or llm");
+  access->add_option("--part", options.access["part"], "Ask about any path, model or tool of it")->needs(name);
+  add_format(*access, options.format, {"text", "json", "csv"});
+  add_socket_option(*access, options);
+}
+
 void declare_user_commands(CLI::App& app, const Declare& command, NodeOptions& options, NodeCommands& node) {
   CLI::App* users = add_group(app, "users", "List, inspect, disable and enable users");
   CLI::App* list = command(*users, "list", "List the users", [&] { return node.list_users(); });
@@ -600,7 +613,10 @@ void declare_node_commands(CLI::App& app, const Declare& command, NodeOptions& o
   CLI::App* leave =
       command(app, "leave", "Drain and stop the running node, as SIGTERM does", [&] { return node.leave(); });
   CLI::App* reload =
-      command(app, "reload", "Reload the configuration without a restart", [&] { return node.reload(); });
+      command(app, "reload", "Reload the configuration without a restart", [&] { return options.is_dry_run ? node.preview_reload() : node.reload(); });
+  CLI::Option* dry_run = reload->add_flag("--dry-run", options.is_dry_run, "Only show who would gain or lose what");
+  add_format(*reload, options.format, {"text", "json"});
+  reload->get_option("--output")->needs(dry_run);
   CLI::App* restart = command(app, "restart",
                               "Restart the running node without refusing connections, to upgrade it or to "
                               "apply settings that need a restart",
@@ -923,6 +939,7 @@ void declare(CLI::App& app, Options& options, Commands& commands, NodeCommands& 
   declare_answers(app, command, options.node, node_commands);
   declare_session_commands(app, command, options.node, node_commands);
   declare_user_commands(app, command, options.node, node_commands);
+  declare_access(app, command, options.node, node_commands);
   declare_cache_commands(app, command, options.node, node_commands);
   declare_root_commands(app, command, options.node, node_commands);
   declare_certificate_commands(app, command, options.node, node_commands);

@@ -63,11 +63,15 @@ struct NodeOptions {
   bool takes_standby = false;  // health
   bool at_once = false;  // roots replace
   bool is_forced = false;  // restart
+  std::map<std::string, std::string> access;  // access: the parameters of the route
   AdminOptions admin;
   BackupOptions backup;
   VersionOptions versions;
   int timeout_seconds = 30;
 };
+
+// Lines for the terminal, of the schema AccessChanges. None for an empty object.
+std::string access_changes_text(const json::object& changes);
 
 class NodeCommands {
  public:
@@ -79,6 +83,8 @@ class NodeCommands {
   int members();
   int leave();
   int reload();
+  int preview_reload();  // cli_access.cpp
+  int review_access();   // likewise
   int restart();
   int forget();
   int fail_over();

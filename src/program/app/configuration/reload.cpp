@@ -148,7 +148,7 @@ runtime::Task<Result<Reloader::Taken>> Reloader::adopt(config::Overlay overlay, 
   return load_in_turn(std::move(why), false, std::move(overlay));
 }
 
-runtime::Task<Result<Loaded>> Reloader::try_out(config::Overlay overlay, Rehearse rehearse) {
+runtime::Task<Result<Loaded>> Reloader::try_out(std::optional<config::Overlay> overlay, Rehearse rehearse) {
   while (at_work_) (void)co_await free_.wait_until(ports_.loop, kNever);
   at_work_ = true;
   Result<Loaded> loaded = co_await load_on_trial(overlay, rehearse);
@@ -157,11 +157,11 @@ runtime::Task<Result<Loaded>> Reloader::try_out(config::Overlay overlay, Rehears
   co_return loaded;
 }
 
-runtime::Task<Result<Loaded>> Reloader::load_on_trial(const config::Overlay& overlay,
+runtime::Task<Result<Loaded>> Reloader::load_on_trial(const std::optional<config::Overlay>& overlay,
                                                       const Rehearse& rehearse) {
   if (source_.remote) co_await refresh_provider(false);
-  std::function<Loaded()> read = [source = source_.load, known = text_, overlay] {
-    return source(&known, overlay);
+  std::function<Loaded()> read = [source = source_.load, known = text_, with_file = !overlay, laid = overlay.value_or(overlay_)] {
+    return source(with_file ? nullptr : &known, laid);
   };
   runtime::Pool& pool = provider_pool_ ? *provider_pool_ : pool_;
   auto loaded = co_await runtime::run_in_pool<Loaded>(ports_.loop, pool, read);

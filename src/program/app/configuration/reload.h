@@ -46,8 +46,9 @@ class Reloader {
   Loaded begin_with(config::Overlay overlay, const Config& of_file);
   runtime::Task<Result<Taken>> adopt(config::Overlay overlay, std::string why);
   // Loads with the overlay and changes nothing. What has no errors is rehearsed, unless that is empty.
+  // Without an overlay it loads what reload() would: the file as it is now.
   using Rehearse = std::function<runtime::Task<Result<void>>(Config fresh)>;
-  runtime::Task<Result<Loaded>> try_out(config::Overlay overlay, Rehearse rehearse);
+  runtime::Task<Result<Loaded>> try_out(std::optional<config::Overlay> overlay, Rehearse rehearse);
 
   struct Outcome {  // the start counts as a reload that succeeded
     bool succeeded = true;
@@ -70,7 +71,7 @@ class Reloader {
   // One after the other. with_file: and not only secrets and certificates.
   runtime::Task<Result<Taken>> load_in_turn(std::string why, bool with_file,
                                             std::optional<config::Overlay> overlay = std::nullopt);
-  runtime::Task<Result<Loaded>> load_on_trial(const config::Overlay& overlay, const Rehearse& rehearse);
+  runtime::Task<Result<Loaded>> load_on_trial(const std::optional<config::Overlay>& overlay, const Rehearse& rehearse);
   runtime::Task<Result<Taken>> load(const std::string& why, bool with_file);
 
   runtime::Ports& ports_;

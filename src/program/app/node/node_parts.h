@@ -117,6 +117,7 @@ class Node {
   std::optional<NodeReports> reports_;
   std::optional<NodeReloads> reloads_;
   part::Group parts_;
+  platform::ThreadPool access_thread_{1, 16};  // for the table of access, which reads the parts above
 };
 
 }  // namespace kith::app

@@ -1,5 +1,6 @@
 // Wires the versions of the cluster's configuration to the reloads, the routes and the reports.
 #include "app/node/node_parts.h"
+#include "app/node/node_users.h"
 #include "app/versions/app_route.h"
 #include "app/versions/version_routes.h"
 #include "base/in_words.h"
@@ -90,7 +91,10 @@ void Node::begin_with_version() {
 
 void Node::serve_versions() {
   auto made = versions_ ? std::make_unique<VersionsPart>(*versions_) : nullptr;
-  serve_version_routes(*control_, versions_.get(), made ? &made->agreement() : nullptr);
+  const AccessParts access{runtime_.control_ports(), access_thread_, config_,   routes_,      users_->records,
+                           users_->store.table(),    plane_.get(),   reloader_, life_.scope()};
+  serve_access_routes(*control_, access);
+  serve_version_routes(*control_, versions_.get(), made ? &made->agreement() : nullptr, access);
   if (plane_) serve_app_route(*control_, {*plane_, reloader_, life_.scope(), versions_.get()});
   versions_part_ = std::move(made);
 }

@@ -26,6 +26,7 @@ using Replying = runtime::Task<Result<ControlReply>>;
 struct VersionParts {
   ReloadingVersions& versions;
   Agreement& agreement;
+  AccessParts access;
   admin::ControlPlane& plane() const { return versions.plane(); }
 };
 
@@ -146,6 +147,26 @@ std::vector<Error> doubts_about(const VersionParts& parts, const json::object& b
   return doubts;
 }
 
+// A dry run that the nodes have accepted does not fail for want of this. content: null for the node's file.
+// It and `outcome` outlive the task.
+runtime::Task<void> add_access_changes(AccessParts access, const VersionContent* content,
+                                       std::optional<admin::Person> author, json::object& outcome) {
+  const std::function<config::Overlay()> job = [content] {
+    return content != nullptr ? overlay_of(std::make_shared<const VersionContent>(*content))
+                              : config::Overlay();
+  };
+  runtime::Task<config::Overlay> copying = admin::in_pool(access.ports, job);
+  config::Overlay overlay = co_await std::move(copying);
+  auto previewing = preview_access(access, std::move(overlay), std::move(author));
+  Result<json::object> changes = co_await std::move(previewing);
+  if (changes) {
+    outcome["access"] = *std::move(changes);
+  } else {
+    outcome["warnings"].as_array().emplace_back("who gains or loses what is not known: " +
+                                                changes.error().message());
+  }
+}
+
 // The version has its content, and for a rollback what it restores. base: what was current when the request
 // came.
 Replying make_current(VersionParts parts, ConfigVersion version, const VersionContent& content, uint64_t base,
@@ -182,8 +203,9 @@ Replying make_current(VersionParts parts, ConfigVersion version, const VersionCo
   version.number = base + 1;
   version.actor = printable(caller.name);
   version.comment = find_string(body, "comment");
+  const VersionContent* shared = version.content ? &content : nullptr;
   proposal.version = std::move(version);
-  proposal.caller = std::move(caller);
+  proposal.caller = caller;
   const bool is_applied = !proposal.is_dry_run;
   runtime::Task<Result<json::object>> proposing = parts.agreement.propose(std::move(proposal));
   ControlReply reply;
@@ -194,6 +216,9 @@ Replying make_current(VersionParts parts, ConfigVersion version, const VersionCo
   reply.body["applied"] = is_applied;
   reply.body["version"] = is_applied ? base + 1 : base;
   reply.body["differences"] = changes;
+  if (!find_bool(body, "dry_run").value_or(false)) co_return reply;
+  runtime::Task<void> adding = add_access_changes(parts.access, shared, std::move(caller.person), reply.body);
+  co_await std::move(adding);
   co_return reply;
 }
 
@@ -281,12 +306,16 @@ runtime::Task<ControlReply> act_on_versions(VersionParts parts, VersionAction ac
 
 }  // namespace
 
-void serve_version_routes(admin::RouteTable& table, ReloadingVersions* versions, Agreement* agreement) {
+void serve_version_routes(admin::RouteTable& table, ReloadingVersions* versions, Agreement* agreement,
+                          const AccessParts& access) {
   const auto on = [&](std::string_view route, VersionAction action, admin::RouteOptions options = {}) {
-    const auto act = [versions, agreement, action](ControlRequest request) {
-      if (versions != nullptr) return act_on_versions({*versions, *agreement}, action, std::move(request));
+    const auto act = [versions, agreement, access, action](ControlRequest request) {
+      if (versions != nullptr)
+        return act_on_versions({*versions, *agreement, access}, action, std::move(request));
       return admin::reply_now(
-          admin::control_failure(409, "this node runs its own file: set configuration.source to cluster"));
+          admin::control_failure(409,
+                                 "this node runs its own file: set configuration.source to cluster, "
+                                 "or edit the file and see what changes with `kith reload --dry-run`"));
     };
     table.on(route, act, options);
   };

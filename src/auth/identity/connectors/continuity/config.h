@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "identity/config.h"
+#include "identity/identity.h"
 
 namespace kith::identity {
 
@@ -21,6 +22,9 @@ struct ContinuityConfig final : ConnectorSettings {
   std::vector<ContinuityAttribute> attributes;
   bool has_passkey_fallback = false;  // passkeyFallback.enabled
   Duration fallback_max_age = 72h;
+
+  // Makes an identity of that member one of this connector, with the mapped attributes.
+  void adopt(Identity& identity, const std::string& member) const;
 
   void check_keys(const ConnectorChecks& checks, const std::string& path) const override;
   Result<void> check() const override;

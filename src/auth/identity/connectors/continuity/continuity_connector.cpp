@@ -220,24 +220,7 @@ class ContinuityConnector final : public Connector,
     co_return failure;
   }
 
-  // A claim of the member never stands in for a mapped attribute of the same name.
-  void adopt(Identity& identity, const Connector& member) const {
-    ClaimMap mapped;
-    for (const ContinuityAttribute& attribute : config_.attributes) {
-      const auto source = attribute.mapping.find(member.name());
-      std::optional<Claim> value;
-      if (source != attribute.mapping.end()) value = find_source(identity, member.name(), source->second);
-      // The default is for a user without the claim, and not for one with too much of it.
-      const bool is_cut =
-          source != attribute.mapping.end() && is_source_incomplete(identity, member.name(), source->second);
-      if (!value && attribute.fallback && !is_cut) value = Claim{.values = {*attribute.fallback}};
-      if (value) mapped.emplace(attribute.name, *std::move(value));
-    }
-    for (const ContinuityAttribute& attribute : config_.attributes) identity.claims.erase(attribute.name);
-    identity.claims.merge(mapped);
-    identity.claims[std::string(kProviderClaim)] = Claim{.values = {member.name()}};
-    identity.connector = config_.name;
-  }
+  void adopt(Identity& identity, const Connector& member) const { config_.adopt(identity, member.name()); }
 
   bool is_healthy(const Connector& member) const { return !health_ || health_->is_healthy(member.name()); }
 
@@ -292,6 +275,25 @@ class ContinuityConnector final : public Connector,
 
 }  // namespace
 }  // namespace continuity
+
+// A claim of the member never stands in for a mapped attribute of the same name.
+void ContinuityConfig::adopt(Identity& identity, const std::string& member) const {
+  ClaimMap mapped;
+  for (const ContinuityAttribute& attribute : attributes) {
+    const auto source = attribute.mapping.find(member);
+    std::optional<Claim> value;
+    if (source != attribute.mapping.end()) value = continuity::find_source(identity, member, source->second);
+    // The default is for a user without the claim, and not for one with too much of it.
+    const bool is_cut = source != attribute.mapping.end() &&
+                        continuity::is_source_incomplete(identity, member, source->second);
+    if (!value && attribute.fallback && !is_cut) value = Claim{.values = {*attribute.fallback}};
+    if (value) mapped.emplace(attribute.name, *std::move(value));
+  }
+  for (const ContinuityAttribute& attribute : attributes) identity.claims.erase(attribute.name);
+  identity.claims.merge(mapped);
+  identity.claims[std::string(kProviderClaim)] = Claim{.values = {member}};
+  identity.connector = name;
+}
 
 Result<std::unique_ptr<Connector>> ContinuityConfig::make(const ConnectorServices& services) const {
   return std::unique_ptr<Connector>(std::make_unique<continuity::ContinuityConnector>(*this, services));

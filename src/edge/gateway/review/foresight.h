@@ -1,0 +1,33 @@
+// Asks policies about a login whose claims are known only in part.
+//
+// The rules are run with every condition on an unknown claim taken as false, and again as true. Where both
+// runs agree, no value of those claims matters, and the request path's own verdict is the answer.
+#pragma once
+
+#include <span>
+
+#include "gateway/review/resource.h"
+
+namespace kith::gateway::review {
+
+// A view: what it refers to outlives it.
+struct Foresight {
+  const Login& login;
+  std::span<const AttrProviderConfig> attr_providers{};
+  bool has_attribute_hook = false;
+
+  Claims claims() const { return Claims(login.identities); }
+  // An unknown answer if the value, or the outcome of the rules, turns on a claim that is not known.
+  std::optional<Answer> doubt_about(const Template& value) const;
+  std::optional<Answer> doubt_about(const PolicyConfig& policy) const;
+  Answer judge(const PolicyConfig& policy) const;
+};
+
+Answer unknown_claim(std::string_view name);
+
+// Whether the text is a path, with or without a method before it, and so can be a part of any app.
+bool is_request(std::string_view part);
+// Those of the apps that go by policies, and those of the modes. The routes outlive them.
+std::vector<Resource> resources_of(const Routes& routes);
+
+}  // namespace kith::gateway::review

@@ -1,0 +1,159 @@
+#include "modes/mcp/access/tool_access.h"
+
+#include <algorithm>
+
+#include "gateway/review/foresight.h"
+#include "modes/mcp/access/authorization_server.h"
+
+namespace kith::modes::mcp {
+namespace {
+
+namespace review = gateway::review;
+
+// The tokens with which people can come to one endpoint. All of its apps ask about a login in turn, so those
+// of the last few logins are kept.
+class EndpointTokens {
+ public:
+  EndpointTokens(const gateway::Routes& routes, const Provider& endpoint) : endpoint_(endpoint) {
+    for (const AuthorizationServerConfig& server : endpoint.config.servers) {
+      const auto own = std::ranges::find_if(routes.apps, [&server](const gateway::App& app) {
+        const gateway::TokenIssuer* issuer = app.mode->token_issuer();
+        return issuer != nullptr && issuer->serves_metadata_at(server.well_known_url);
+      });
+      if (own == routes.apps.end() || !server.subjects.empty()) {
+        takes_other_tokens_ = true;
+        continue;
+      }
+      issuer_ = own->mode->access_source();
+      std::ranges::move(issuer_->clients_for(accepted_audiences(server)), std::back_inserter(clients_));
+    }
+  }
+
+  const Provider& endpoint() const { return endpoint_; }
+  const Strings& clients() const { return clients_; }
+
+  const std::vector<review::Token>& of(const review::Login& login) {
+    if (const auto found = kept_.find(&login); found != kept_.end()) return found->second;
+    if (kept_.size() == kMaxKept) kept_.clear();
+    std::vector<review::Token>& tokens = kept_[&login];
+    if (!endpoint_.config.oauth_enabled) {
+      tokens.push_back({.is_issued = review::allowed(), .knows = [](std::string_view) { return true; }});
+      return tokens;
+    }
+    for (const std::string& client : clients_) tokens.push_back(issuer_->foresee_token(client, login));
+    if (takes_other_tokens_ && login.user() != nullptr) tokens.push_back(other_token());
+    std::erase_if(tokens, [](const auto& one) { return one.is_issued.outcome == review::Outcome::deny; });
+    return tokens;
+  }
+
+ private:
+  static constexpr size_t kMaxKept = 16;
+
+  review::Token other_token() const {
+    review::Token token{.is_issued = review::unknown("it depends on the token of another issuer"),
+                        .possible_scopes = endpoint_.config.required_scopes,
+                        .knows = [](std::string_view) { return false; }};
+    for (const App& app : endpoint_.apps) add_policy_scopes(token.possible_scopes, app.settings.policies);
+    return token;
+  }
+
+  const Provider& endpoint_;
+  const gateway::AccessSource* issuer_ = nullptr;
+  Strings clients_;
+  bool takes_other_tokens_ = false;
+  std::map<const review::Login*, std::vector<review::Token>> kept_;
+};
+using AllTokens = std::vector<std::shared_ptr<EndpointTokens>>;
+
+// One tool at one endpoint.
+struct OfferedTool {
+  size_t part = 0;
+  std::shared_ptr<EndpointTokens> tokens;
+  const App& app;
+  Target target;
+  bool is_partly_offered = false;  // a pattern, of which the endpoint's own list may have some
+};
+
+review::Answer foresee_call(const OfferedTool& tool, const review::Token& token) {
+  const ProviderConfig& config = tool.tokens->endpoint().config;
+  Policies::Doubt doubt{token.knows};
+  const OtherNames others = tool.app.other_names(tool.target);
+  const auto judge = [&](const Strings& scopes) -> Decision {
+    const auto is_granted = [&scopes](const std::string& one) { return std::ranges::count(scopes, one) > 0; };
+    if (config.oauth_enabled && !std::ranges::all_of(config.required_scopes, is_granted)) return {};
+    if (tool.app.policies.empty()) return {.verdict = Decision::Verdict::allow};
+    return tool.app.policies.judge({tool.target, token.claims, scopes, json::object(), &others, &doubt});
+  };
+  const Decision at_worst = judge(token.sure_scopes);
+  doubt.favors_caller = true;
+  const Decision at_best = judge(token.possible_scopes);
+  if (!at_best.allows()) return {};
+  if (!at_worst.allows())
+    return doubt.claim.empty() ? review::unknown("it depends on the call")
+                               : review::unknown_claim(doubt.claim);
+  if (tool.app.settings.opa.is_set()) return review::unknown("a Rego policy decides");
+  if (tool.is_partly_offered) return review::unknown("it depends on the tool");
+  if (at_best.approval) return review::allowed("with an approval");
+  return review::allowed(at_worst.approval ? "some calls need an approval" : "");
+}
+
+review::Judge judge_of_tools(const AllTokens& endpoints, const std::string& tag, const Strings& parts) {
+  std::vector<OfferedTool> tools;
+  for (const std::shared_ptr<EndpointTokens>& tokens : endpoints) {
+    const App* app = tokens->endpoint().find_by_tag(tag);
+    if (app == nullptr) continue;
+    const ApiPtr api = app->api();
+    for (size_t i = 0; i < parts.size(); ++i) {
+      const bool is_offered = tokens->endpoint().has_tool(*app, parts[i]);
+      if ((api && !api->operations.contains(parts[i])) ||
+          (!is_offered && parts[i].find('*') == std::string::npos))
+        continue;
+      tools.push_back({i, tokens, *app, {.name = parts[i]}, !is_offered});
+    }
+  }
+  return [tools = std::move(tools), count = parts.size()](const review::Login& login) {
+    std::vector<review::Answer> answers(count);
+    for (const OfferedTool& tool : tools)
+      for (const review::Token& token : tool.tokens->of(login))
+        answers[tool.part] = either(answers[tool.part], both(token.is_issued, foresee_call(tool, token)));
+    return answers;
+  };
+}
+
+// A server tells its tools only to a caller, so patterns stand for those that the configuration does not
+// name.
+std::set<std::string> named_tools(const Provider& whole, const App& app) {
+  std::set<std::string> names;
+  if (const ApiPtr api = app.api()) {
+    for (const auto& [name, operation] : api->operations) names.insert(name);
+    return names;
+  }
+  names.emplace("*");
+  for (const auto& endpoint : whole.endpoints)
+    for (const std::string& shown : endpoint->tools) names.insert(app.own_name(Target::Kind::tool, shown));
+  names.erase("");
+  for (const auto& [name, tool] : app.tools) names.insert(name);
+  for (const PolicyConfig& policy : app.settings.policies)
+    names.insert(policy.tools.begin(), policy.tools.end());
+  return names;
+}
+
+}  // namespace
+
+void ToolAccess::add_resources(const gateway::Routes& routes, const gateway::App& app,
+                               std::vector<review::Resource>& out) const {
+  AllTokens endpoints;
+  if (whole_.endpoints.empty()) endpoints.push_back(std::make_shared<EndpointTokens>(routes, whole_));
+  for (const auto& one : whole_.endpoints)
+    endpoints.push_back(std::make_shared<EndpointTokens>(routes, *one));
+  Strings depends_on(1, std::string(app.config.mode->type()));
+  for (const auto& one : endpoints) std::ranges::copy(one->clients(), std::back_inserter(depends_on));
+  for (const App& server : whole_.apps)
+    out.push_back({.kind = review::Kind::tool,
+                   .name = server.name,
+                   .parts = named_tools(whole_, server),
+                   .depends_on = depends_on,
+                   .judge_of = std::bind_front(judge_of_tools, endpoints, server.tag)});
+}
+
+}  // namespace kith::modes::mcp

@@ -1,0 +1,31 @@
+// The routes below /v1/access, and the preview that the dry run of a version has. On the control loop, which
+// only takes a snapshot and hands it to a pool.
+#pragma once
+
+#include "admin/control_plane.h"
+#include "app/access/people.h"
+#include "app/configuration/reload.h"
+
+namespace kith::app {
+
+// All of these outlive every request.
+struct AccessParts {
+  runtime::Ports& ports;
+  runtime::Pool& pool;  // for this alone, since a large table takes seconds
+  const Config& running;
+  const std::shared_ptr<const gateway::Routes>& routes;
+  users::UserRecords& records;
+  const rows::Table& user_rows;
+  const admin::ControlPlane* plane;  // may be null
+  Reloader& reloader;
+  runtime::Scope& scope;  // the reloader's
+};
+
+void serve_access_routes(admin::RouteTable& table, const AccessParts& parts);
+
+// As compare_access(), for the configuration with this overlay, or without one for the node's file as it is
+// now. In the reloader's scope. Fails with invalid for a configuration that the node cannot run.
+runtime::Task<Result<json::object>> preview_access(AccessParts parts, std::optional<config::Overlay> overlay,
+                                                   std::optional<admin::Person> author);
+
+}  // namespace kith::app

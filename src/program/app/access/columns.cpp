@@ -1,0 +1,65 @@
+#include "app/access/columns.h"
+
+#include <algorithm>
+
+#include "admin/access/roles.h"
+#include "gateway/review/foresight.h"
+
+namespace kith::app {
+namespace {
+
+namespace review = gateway::review;
+
+// A part is the path of a team, or "" for the general role.
+review::Judge judge_of_role(const AccessRules& rules, admin::Role role, const review::Names& parts) {
+  std::vector<std::optional<admin::AdminAccess>> holders(parts.size());
+  for (size_t i = 0; i < parts.size(); ++i) {
+    if (parts[i].empty()) holders[i] = rules.admin;
+    for (const rows::RowPtr& team : rules.teams)
+      if (team->id == parts[i]) holders[i] = admin::roles_of_team(*team);
+  }
+  const std::string claim = rules.admin.connector + "." + rules.admin.role_claim;
+  return [&rules, role, claim, holders = std::move(holders)](const review::Login& login) {
+    std::vector<review::Answer> answers(holders.size());
+    const gateway::Claims claims(login.identities);
+    if (!claims.authenticated(rules.admin.connector)) return answers;
+    if (!login.knows(rules.admin.role_claim))
+      return std::vector(holders.size(), review::unknown_claim(claim));
+    const std::optional<gateway::ClaimValues> held = claims.find(claim);
+    for (size_t i = 0; held && i < holders.size(); ++i)
+      if (holders[i] && admin::role_among(*holders[i], held->values) >= role) answers[i] = review::allowed();
+    return answers;
+  };
+}
+
+}  // namespace
+
+std::vector<review::Resource> all_resources(const AccessRules& rules) {
+  std::vector<review::Resource> resources = review::resources_of(*rules.routes);
+  for (const admin::Role role : {admin::Role::admin, admin::Role::operator_, admin::Role::viewer}) {
+    if (rules.admin.connector.empty() || !rules.admin.serves_api) break;
+    resources.push_back({.kind = review::Kind::role,
+                         .name = std::string(admin::to_string(role)),
+                         .parts = {""},
+                         .depends_on = {"admin"},
+                         .judge_of = std::bind_front(judge_of_role, std::cref(rules), role)});
+    for (const rows::RowPtr& team : rules.teams)
+      if (role != admin::Role::admin) resources.back().parts.insert(team->id);
+  }
+  std::ranges::sort(resources, {}, [](const review::Resource& one) { return std::tie(one.kind, one.name); });
+  return resources;
+}
+
+std::vector<review::Answer> answers_for(const KnownPerson& person, const review::Judge& judge,
+                                        size_t part_count) {
+  if (!judge || person.logins.empty()) return std::vector<review::Answer>(part_count);
+  std::vector<review::Answer> best = judge(person.logins.front());
+  for (const review::Login& login : std::span(person.logins).subspan(1))
+    std::ranges::transform(best, judge(login), best.begin(), review::either);
+  for (review::Answer& answer : best)
+    if (person.awaits_login && answer.outcome == review::Outcome::unknown)
+      answer.note += "; their claims count from their next login";
+  return best;
+}
+
+}  // namespace kith::app

@@ -1,0 +1,31 @@
+// The columns of the table of access: what one configuration guards, and the admin API's roles. For a pool.
+#pragma once
+
+#include <array>
+
+#include "admin/config.h"
+#include "app/access/people.h"
+#include "rows/row.h"
+
+namespace kith::app {
+
+inline constexpr std::array<std::string_view, 5> kResourceKinds = {"app", "client", "model", "tool", "role"};
+inline std::string_view name_of(gateway::review::Kind kind) {
+  return kResourceKinds[static_cast<size_t>(kind)];
+}
+
+// A configuration, as far as it says who may use what.
+struct AccessRules {
+  std::shared_ptr<const gateway::Routes> routes;
+  admin::AdminAccess admin;
+  std::vector<rows::RowPtr> teams;
+};
+
+// Sorted by kind and name. The rules outlive them.
+std::vector<gateway::review::Resource> all_resources(const AccessRules& rules);
+
+// By the best of the person's logins. judge: of that many parts; empty where there is no such resource.
+std::vector<gateway::review::Answer> answers_for(const KnownPerson& person,
+                                                 const gateway::review::Judge& judge, size_t part_count);
+
+}  // namespace kith::app

@@ -1,0 +1,212 @@
+#include "app/access/comparison.h"
+
+#include <algorithm>
+
+#include "base/in_words.h"
+
+namespace kith::app {
+namespace {
+
+namespace review = gateway::review;
+using Who = KnownPerson::Who;
+
+constexpr size_t kMaxAccessChanges = 1000, kMaxUsersOfChange = 100;  // so that a response stays readable
+constexpr size_t kMaxNamedInText = 3;
+
+enum class Shift : uint8_t { loses, gains, may_lose, may_gain, may_differ };  // in the order of the list
+
+struct ComparedResource {
+  review::Kind kind = review::Kind::app;
+  std::string name;
+  review::Names parts;
+  review::Judge before, after;
+  bool is_edited = false;
+};
+
+std::vector<ComparedResource> pair_resources(const ProposedAccess& proposed) {
+  std::map<std::pair<review::Kind, std::string>, std::pair<review::Resource, review::Resource>> pairs;
+  for (const review::Resource& one : all_resources(proposed.before)) pairs[{one.kind, one.name}].first = one;
+  for (const review::Resource& one : all_resources(proposed.after)) pairs[{one.kind, one.name}].second = one;
+  const auto is_edited = [&proposed](const std::string& app) { return proposed.edits.apps.contains(app); };
+  std::vector<ComparedResource> resources;
+  for (auto& [key, pair] : pairs) {
+    auto& [before, after] = pair;
+    ComparedResource& one = resources.emplace_back();
+    std::tie(one.kind, one.name) = key;
+    std::ranges::set_union(before.parts, after.parts, std::back_inserter(one.parts));
+    if (before.judge_of) one.before = before.judge_of(one.parts);
+    if (after.judge_of) one.after = after.judge_of(one.parts);
+    one.is_edited = proposed.edits.has_other_documents || is_edited(one.name) ||
+                    before.depends_on != after.depends_on || std::ranges::any_of(after.depends_on, is_edited);
+  }
+  return resources;
+}
+
+bool have_same_claims(const review::Login& one, const review::Login& other) {
+  if (one.user() == nullptr || other.user() == nullptr) return true;
+  return std::ranges::equal(one.user()->claims, other.user()->claims, [](const auto& a, const auto& b) {
+    return a.first == b.first && (a.second.values == b.second.values || a.first.starts_with("kith."));
+  });
+}
+
+std::optional<Shift> shift_between(review::Outcome before, review::Outcome after, Who who, bool is_edited) {
+  const bool is_sure = before != review::Outcome::unknown && after != review::Outcome::unknown;
+  if (before == after) return !is_sure && is_edited ? std::optional(Shift::may_differ) : std::nullopt;
+  if (is_sure && who != Who::unseen) return after > before ? Shift::gains : Shift::loses;
+  return after > before ? Shift::may_gain : Shift::may_lose;
+}
+
+std::string thing_in_words(const ComparedResource& resource, const std::string& part) {
+  const std::string& name = resource.name;
+  switch (resource.kind) {
+    case review::Kind::app: return part == "/" ? name : name + " at " + part;
+    case review::Kind::client: return "the client " + name;
+    case review::Kind::model: return (part.ends_with('*') ? "the models " : "the model ") + part;
+    case review::Kind::role: return "the role " + name + (part.empty() ? "" : " in " + part);
+    case review::Kind::tool: break;
+  }
+  if (part == "*") return (resource.parts.size() > 1 ? "the other tools of " : "the tools of ") + name;
+  return (part.ends_with('*') ? "the tools " : "the tool ") + part + " of " + name;
+}
+
+// The people for whom one part changes in the same way.
+struct AccessChange {
+  struct Key {
+    Who who;
+    Shift shift;
+    size_t resource, part;
+    auto operator<=>(const Key&) const = default;
+  };
+  size_t count = 0;
+  std::vector<const KnownPerson*> people;
+  std::string note;
+
+  std::string subject_in_words(Who who) const {
+    if (who == Who::anonymous) return "anonymous callers";
+    review::Names names;
+    for (const KnownPerson* one : people) names.push_back(who == Who::user ? one->name : one->connector);
+    if (who == Who::unseen) return "users of " + in_words(names) + " whom Kith has not seen";
+    return count > kMaxNamedInText ? std::to_string(count) + " people" : joined(names);
+  }
+
+  json::object describe(const Key& key, const ComparedResource& resource) const {
+    constexpr std::string_view kVerbs[] = {"lose", "gain", "may lose", "may gain", "may gain or lose"};
+    const std::string verb(kVerbs[static_cast<size_t>(key.shift)]);
+    const bool is_sure = key.shift <= Shift::gains;
+    const std::string& part = resource.parts[key.part];
+    json::array users;
+    for (const KnownPerson* one : people)
+      if (key.who != Who::anonymous)
+        users.push_back(
+            json::object{{"connector", one->connector}, {"subject", one->subject}, {"user", one->name}});
+    const std::string text = subject_in_words(key.who) + " " + verb +
+                             (is_sure && key.who == Who::user && count == 1 ? "s " : " ") +
+                             thing_in_words(resource, part) + (note.empty() ? "" : " (" + note + ")");
+    return {{"kind", name_of(resource.kind)},
+            {"name", resource.name},
+            {"part", part},
+            {"change", is_sure ? verb + "s" : "unknown"},
+            {"who", name_of(key.who)},
+            {"count", count},
+            {"users", std::move(users)},
+            {"note", note},
+            {"text", text}};
+  }
+};
+
+class AccessComparison {
+ public:
+  explicit AccessComparison(const ProposedAccess& proposed)
+      : proposed_(proposed), resources_(pair_resources(proposed)) {}
+
+  // shown: one of the two, which outlives this.
+  void compare(const KnownPerson& before, const KnownPerson& after, const KnownPerson& shown) {
+    const auto has_edited_way = [this](const review::Login& login) {
+      return login.user() != nullptr && proposed_.edits.connectors.contains(login.user()->connector);
+    };
+    const bool is_edited = std::ranges::any_of(after.logins, has_edited_way) ||
+                           !std::ranges::equal(before.logins, after.logins, have_same_claims);
+    if (shown.who == Who::user) ++user_count_;
+    for (size_t index = 0; index < resources_.size(); ++index) {
+      const ComparedResource& resource = resources_[index];
+      const std::vector<review::Answer> was = answers_for(before, resource.before, resource.parts.size());
+      std::vector<review::Answer> is = answers_for(after, resource.after, resource.parts.size());
+      for (size_t part = 0; part < is.size(); ++part) {
+        if (after.has_changed_connector)
+          is[part] = both(review::unknown("the connector " + after.connector + " changes"), is[part]);
+        const auto shift =
+            shift_between(was[part].outcome, is[part].outcome, shown.who, is_edited || resource.is_edited);
+        if (!shift) continue;
+        const bool was_in_doubt =
+            was[part].outcome == review::Outcome::unknown && *shift != Shift::may_differ;
+        note({shown.who, *shift, index, part}, shown, (was_in_doubt ? was : is)[part].note);
+      }
+    }
+  }
+
+  json::object describe() const {
+    json::array alerts, listed;
+    if (!lockout_.empty()) alerts.push_back(json::object{{"code", "locks_out_author"}, {"text", lockout_}});
+    for (const auto& [key, change] : changes_) {
+      const bool opens =
+          key.who == Who::anonymous && (key.shift == Shift::gains || key.shift == Shift::may_gain);
+      if (listed.size() == kMaxAccessChanges && !opens) continue;
+      json::object shown = change.describe(key, resources_[key.resource]);
+      if (opens) alerts.push_back(json::object{{"code", "opens_to_anonymous"}, {"text", shown["text"]}});
+      if (listed.size() < kMaxAccessChanges) listed.push_back(std::move(shown));
+    }
+    const size_t more = changes_.size() - listed.size();
+    return {{"people", user_count_},
+            {"alerts", std::move(alerts)},
+            {"changes", std::move(listed)},
+            {"more", more}};
+  }
+
+ private:
+  void note(const AccessChange::Key& key, const KnownPerson& person, const std::string& why) {
+    AccessChange& change = changes_[key];
+    if (change.count++ == 0 && key.who != Who::unseen) change.note = why;
+    if (change.people.size() < kMaxUsersOfChange) change.people.push_back(&person);
+    const ComparedResource& resource = resources_[key.resource];
+    const auto keys_of = [](const admin::AdminAccess& one) {
+      return std::tie(one.connector, one.role_claim, one.admins, one.operators, one.viewers);
+    };
+    if (resource.kind == review::Kind::role &&
+        keys_of(proposed_.before.admin) != keys_of(proposed_.after.admin))
+      change.note = "after a restart";
+    const std::optional<admin::Person>& author = proposed_.author;
+    if (resource.kind != review::Kind::role || resource.name != "admin" || !author ||
+        author->provider != person.connector || author->subject != person.subject ||
+        key.shift == Shift::gains || key.shift == Shift::may_gain)
+      return;
+    lockout_ = std::string(key.shift == Shift::loses ? "you lose" : "you may lose") +
+               " the role admin, which you need to undo this change";
+  }
+
+  const ProposedAccess& proposed_;
+  const std::vector<ComparedResource> resources_;
+  std::map<AccessChange::Key, AccessChange> changes_;
+  size_t user_count_ = 0;
+  std::string lockout_;
+};
+
+}  // namespace
+
+Result<json::object> compare_access(const PeopleSources& sources, const ProposedAccess& proposed) {
+  KITH_TRY(const std::vector<KnownPerson> before, known_people(sources, *proposed.before.routes));
+  KITH_TRY(const std::vector<KnownPerson> after,
+           known_people(sources, *proposed.after.routes, proposed.edits.connectors));
+  AccessComparison comparison(proposed);
+  const KnownPerson nobody;
+  auto former = before.begin();
+  for (const KnownPerson& person : after) {
+    for (; former != before.end() && former->position < person.position; ++former)
+      comparison.compare(*former, nobody, *former);
+    const bool was_there = former != before.end() && former->position == person.position;
+    comparison.compare(was_there ? *former++ : nobody, person, person);
+  }
+  for (; former != before.end(); ++former) comparison.compare(*former, nobody, *former);
+  return comparison.describe();
+}
+
+}  // namespace kith::app

@@ -1,0 +1,21 @@
+// Who gains or loses what by a change: the tables of access of two configurations, cell by cell. Both judge
+// the parts of both, so a new policy for /admin is compared with whatever decided that path before. For a
+// pool.
+#pragma once
+
+#include "admin/route_table.h"
+#include "app/access/columns.h"
+#include "app/access/edits.h"
+
+namespace kith::app {
+
+struct ProposedAccess {
+  AccessRules before, after;
+  AccessEdits edits;
+  std::optional<admin::Person> author;
+};
+
+// The schema AccessChanges of the OpenAPI document. Fails as known_people().
+Result<json::object> compare_access(const PeopleSources& sources, const ProposedAccess& proposed);
+
+}  // namespace kith::app

@@ -1,0 +1,48 @@
+#include "app/access/edits.h"
+
+#include "app/configuration/config.h"
+
+namespace kith::app {
+namespace {
+
+// Any other key may bear on who gets in.
+constexpr std::string_view kKeysBesideAccess[] = {
+    // Of apps
+    "upstream", "headers", "rateLimits", "errorPage", "healthCheck", "loadBalancing", "timeout",
+    // Of connectors
+    "secondFactor", "recheck", "offlineAccess", "clockSkew", "maxConnections", "pageSize", "bearerTokens",
+    "passwordChangeEndsLogins", "disableProviderLogout", "oauthLogoutRedirect", "oauthLogoutExtraParams",
+    "oidcLogoutCallbackURL", "backchannelLogoutPath", "frontchannelLogoutPath", "allowLogoutTokenWithoutExp",
+    "samlLogoutCallbackURL", "samlMetadataRefreshInterval"};
+
+json::object items_by_name(const json::object& shown, std::string_view list) {
+  json::object items;
+  for (const json::value& each : array_at(shown, list)) {
+    json::object item = each.as_object();
+    const std::string name(find_string(item, "name"));
+    for (const std::string_view key : kKeysBesideAccess) item.erase(key);
+    // Local users are taken from each configuration, but SCIM is asked by the keys that the node runs.
+    items[name] = find_string(item, "type") == "local" ? object_at(item, "scim") : item;
+  }
+  return items;
+}
+
+void add_edited(const json::object& before, const json::object& after, std::set<std::string>& names) {
+  for (const auto& [name, value] : after)
+    if (const json::value* former = find(before, name); former != nullptr && *former != value)
+      names.emplace(name);
+}
+
+}  // namespace
+
+AccessEdits edits_between(const Config& before, const Config& after) {
+  const json::object former = show_config(before).as_object(), fresh = show_config(after).as_object();
+  AccessEdits edits;
+  add_edited(former, fresh, edits.apps);
+  add_edited(items_by_name(former, "apps"), items_by_name(fresh, "apps"), edits.apps);
+  add_edited(items_by_name(former, "connectors"), items_by_name(fresh, "connectors"), edits.connectors);
+  edits.has_other_documents = before.documents_digest != after.documents_digest;
+  return edits;
+}
+
+}  // namespace kith::app

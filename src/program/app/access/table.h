@@ -1,0 +1,44 @@
+// The table of access, or the part of it that somebody asks for: a row for each person and each thing that
+// they are not denied. It is computed as it is read, and never stored. For a pool, one thread at a time.
+#pragma once
+
+#include "app/access/columns.h"
+
+namespace kith::app {
+
+inline constexpr std::array<std::string_view, 10> kAccessFields = {
+    "who", "connector", "subject", "user", "email", "kind", "name", "part", "access", "note"};
+using AccessRow = std::array<std::string_view, kAccessFields.size()>;
+
+// An empty member leaves nothing out.
+struct AccessQuestion {
+  std::string user, connector, kind, name, part;
+  std::string team;   // that the caller is limited to
+  std::string after;  // a position
+};
+
+class AccessTable {
+ public:
+  // Fails with not_found for a name or a user that the caller cannot know of, and as known_people().
+  static Result<std::unique_ptr<AccessTable>> open(const PeopleSources& sources, AccessRules rules,
+                                                   const AccessQuestion& question);
+
+  bool is_done() const { return next_ == people_.size(); }
+  // Visits the rows of the next person, and returns that person's position.
+  const std::string& read_person(const std::function<void(const AccessRow&)>& visit);
+
+ private:
+  struct Column {
+    gateway::review::Kind kind;
+    std::string name;
+    gateway::review::Names parts;
+    gateway::review::Judge judge;
+  };
+
+  AccessRules rules_;
+  std::vector<KnownPerson> people_;
+  std::vector<Column> columns_;
+  size_t next_ = 0;
+};
+
+}  // namespace kith::app
