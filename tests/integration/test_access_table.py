@@ -168,6 +168,12 @@ class Company(SharedClusterTest):
         self.assertEqual(lead.send("GET", "/access/changes").status, 403)
         self.assertEqual(self.session("zed").send("GET", "/access").status, 403)
 
+    def test_a_teams_pattern_has_a_column(self):
+        path, team = f"/teams/{quoted('/team/alpha')}", {"operators": ["leads"]}
+        self.addCleanup(self.api.call, "PUT", path, team | {"allowed_models": ["*"]})
+        self.api.call("PUT", path, team | {"allowed_models": ["new-*"]})
+        self.assertEqual([row["part"] for row in self.api.get("/access?user=bob&kind=model")["rows"]], ["east/new-*"])
+
     def test_a_change_beside_access_lists_nothing(self):
         self.edited["apps"][0]["upstream"] = "http://127.0.0.1:10"
         self.assertEqual(self.changes(), [])

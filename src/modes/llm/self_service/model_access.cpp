@@ -80,8 +80,11 @@ std::set<std::string> named_models(const LlmConfig& config, const Catalog& catal
   const NameSet listed = all_model_names(catalog, config);
   std::set<std::string> names(listed.begin(), listed.end());
   Strings patterns(1, "*");
-  for (const KeyTerms& terms : config.self_service.terms) {
-    for (const std::string& model : terms.models.value_or(Strings())) {
+  std::set<Strings> lists;
+  for (const KeyTerms& terms : config.self_service.terms) lists.insert(terms.models.value_or(Strings()));
+  for (const auto& [team, models] : *catalog.team_models.items) lists.insert(models);
+  for (const Strings& list : lists) {
+    for (const std::string& model : list) {
       if (model.find('*') == std::string::npos || model.find('/') != std::string::npos) {
         names.insert(model);
       } else {
@@ -91,8 +94,7 @@ std::set<std::string> named_models(const LlmConfig& config, const Catalog& catal
   }
   for (const auto& [name, provider] : *catalog.providers.items)
     for (const std::string& pattern : patterns)
-      if (provider.problem.empty() && (pattern == "*" || models_of(catalog, provider).empty()))
-        names.insert(std::string(name).append("/").append(pattern));
+      if (provider.problem.empty()) names.insert(std::string(name).append("/").append(pattern));
   return names;
 }
 
