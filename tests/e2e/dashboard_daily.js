@@ -121,7 +121,15 @@ async function lead(dashboard, password) {
   await dashboard.logIn("carol", password);
   await dashboard.stat("Cost today", "$0.60").waitFor();
   await dashboard.row("$0.60 of $5.00").waitFor();
-  assert.deepEqual(await dashboard.menu(), ["Overview", "Usage", "Auth keys", "Budgets", "Teams", "Admin tokens"]);
+  assert.deepEqual(await dashboard.menu(), [
+    "Overview",
+    "Access review",
+    "Usage",
+    "Auth keys",
+    "Budgets",
+    "Teams",
+    "Admin tokens",
+  ]);
   await dashboard.checkEverywhere("team");
   for (const title of ["Usage", "Budgets", "Teams", "Admin tokens", "Auth keys"]) await dashboard.open(title);
   await dashboard.button("New auth key").click();

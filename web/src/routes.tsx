@@ -19,6 +19,7 @@ import { RoutingSettings, Settings } from "./pages/Settings";
 import { TOKENS } from "./pages/tokens";
 import type { UserPart } from "./pages/User";
 import { Users } from "./pages/Users";
+import { AccessReview } from "./review/AccessReview";
 import { Rows } from "./rows/Rows";
 
 export interface Route {
@@ -79,6 +80,14 @@ export const ROUTES: Route[] = [
   },
   { path: "/sessions", title: "Sessions", under: "/users", needs: "GET /sessions", page: <Sessions /> },
   { path: "/logins", title: "Logins and denials", group: "Identity", needs: "GET /logins", page: <Logins /> },
+  {
+    path: "/access",
+    title: "Access review",
+    group: "Identity",
+    needs: "GET /access",
+    isInUse: hasUsers,
+    page: <AccessReview />,
+  },
   {
     path: "/explain",
     title: "Explain a decision",

@@ -1,3 +1,4 @@
+import { AccessChanges } from "../review/AccessChanges";
 import { Notice } from "../ui/basics";
 import { announce, toast } from "../ui/dialogs";
 import { count, some } from "../ui/format";
@@ -19,9 +20,15 @@ export function Differences({ differences }: { differences: Difference[] }) {
 }
 
 /** What every node has said of a change that is not applied yet. */
-export function Checked({ outcome: { differences, checked_by, warnings, ignored = [] } }: { outcome: Outcome }) {
+export function Checked({
+  outcome: { differences, checked_by, warnings, access, ignored = [] },
+}: {
+  outcome: Outcome;
+}) {
   return (
     <>
+      {access && <AccessChanges access={access} />}
+      <h3>Settings and files</h3>
       <Notice tone="good">{`Checked by ${some(checked_by, 8)}.`}</Notice>
       {warnings.map((warning) => (
         <Notice key={warning} tone="warn">

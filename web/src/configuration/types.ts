@@ -1,5 +1,6 @@
 // What the routes below /configuration say (docs/guides/cluster-configuration.md).
 import type { Confirmation } from "../api/types";
+import type { Changes } from "../review/types";
 
 export interface Version {
   version: number;
@@ -42,6 +43,8 @@ export interface Outcome extends Confirmation {
   differences: Difference[];
   checked_by: string[];
   warnings: string[];
+  /** Of a check alone, and not from an older node. */
+  access?: Changes;
   ignored?: string[];
   failures?: Record<string, string>;
 }

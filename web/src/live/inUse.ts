@@ -12,6 +12,7 @@ export interface InUse {
   has: (...types: string[]) => boolean;
   cluster: boolean;
   caches: boolean;
+  /** A team is not told, and its people log in with one. */
   connectors: boolean;
   /** A provider of models is configured. A team is not told, and has nothing else to manage. */
   models: boolean;
@@ -31,7 +32,7 @@ export function usePolledInUse(): InUse {
     has: (...types) => [...apps, ...connectors].some(({ type }) => types.includes(type)),
     cluster: !!useLive().status?.enabled,
     caches: caches.length > 0,
-    connectors: connectors.length > 0,
+    connectors: connectors.length > 0 || !may("GET /connectors"),
     models: providers.length > 0 || !may("GET /providers/status"),
   };
 }

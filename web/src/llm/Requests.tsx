@@ -4,9 +4,10 @@ import { get, itemPath, withQuery } from "../api/client";
 import { usePoll } from "../api/hooks";
 import { Badge, Card, Facts, Notice, PageHead, Search } from "../ui/basics";
 import { Modal, useAction } from "../ui/dialogs";
+import { ExportButton } from "../ui/download";
 import { count, label, milliseconds, text } from "../ui/format";
 import { type Column, CursorPager, Table } from "../ui/Table";
-import { Cost, ExportButton, MissingNodes } from "./parts";
+import { Cost, MissingNodes } from "./parts";
 import type { Coverage, RequestEntry } from "./types";
 
 type Log = { entries: RequestEntry[]; next: string | null } & Coverage;

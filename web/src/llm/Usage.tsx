@@ -3,11 +3,12 @@ import { useCaller, useMay } from "../api/access";
 import { usePoll } from "../api/hooks";
 import { Card, Choice, Notice, PageHead, Stat } from "../ui/basics";
 import { COLORS } from "../ui/Chart";
+import { ExportButton } from "../ui/download";
 import { count, dollars, percent, plural, short } from "../ui/format";
 import { Link } from "../ui/router";
 import { type Column, PagedTable } from "../ui/Table";
 import { Bars, DAY, HOUR, type Layer } from "./Bars";
-import { Cost, ExportButton, Meter, MissingNodes } from "./parts";
+import { Cost, Meter, MissingNodes } from "./parts";
 import type { UsageGroup, UsageSummary } from "./types";
 
 const EVERY_MS = 10_000;

@@ -1,8 +1,5 @@
 // What the pages of the AI gateway share.
-import { useMay } from "../api/access";
-import { send } from "../api/client";
 import { Badge, Notice, type Tone } from "../ui/basics";
-import { toast, useAction } from "../ui/dialogs";
 import { dollars, some } from "../ui/format";
 import type { Coverage } from "./types";
 
@@ -39,20 +36,4 @@ export function MissingNodes({ report }: { report?: Coverage }) {
   );
   if (nodes.length > 0) lines.unshift(`Requests served by ${some(nodes)} are missing.`);
   return <Notice tone="warn">{lines.join("\n")}</Notice>;
-}
-
-/** A plain link would not carry the master key. */
-export function ExportButton({ path, file }: { path: string; file: string }) {
-  const { busy, run } = useAction();
-  const save = async () => {
-    const url = URL.createObjectURL(await (await send("GET", path)).blob());
-    Object.assign(document.createElement("a"), { href: url, download: file }).click();
-    setTimeout(() => URL.revokeObjectURL(url), 60_000);
-  };
-  if (!useMay()(`GET ${path.split("?")[0]}`)) return null;
-  return (
-    <button aria-busy={busy} onClick={() => run(() => save().catch((error) => toast(error.message, "bad")))}>
-      Export CSV
-    </button>
-  );
 }

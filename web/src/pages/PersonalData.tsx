@@ -3,9 +3,9 @@ import { useMay } from "../api/access";
 import { asError, call, itemPath } from "../api/client";
 import type { Confirmation } from "../api/types";
 import { announce, Confirm, toast } from "../ui/dialogs";
+import { download } from "../ui/download";
 import { label, some } from "../ui/format";
 import { navigate } from "../ui/router";
-import { download } from "./Settings";
 
 interface Erased extends Confirmation {
   warnings: string[];

@@ -1,11 +1,12 @@
 import { useState } from "react";
 import { useMay } from "../api/access";
-import { ApiError, asError, call, itemPath, send } from "../api/client";
+import { ApiError, asError, call, itemPath } from "../api/client";
 import { usePoll } from "../api/hooks";
 import type { Confirmation, NodeStatus, OfNodes } from "../api/types";
 import { useLive } from "../live/Live";
 import { Badge, Card, Facts, Notice, PageHead, When } from "../ui/basics";
 import { announce, Confirm, toast, useAction } from "../ui/dialogs";
+import { download } from "../ui/download";
 import { bytes, count, FAILOVER_MODES, label, plural, some, text } from "../ui/format";
 import { BASE } from "../ui/router";
 import { type Column, PagedTable } from "../ui/Table";
@@ -80,14 +81,6 @@ function Nodes() {
       />
     </Card>
   );
-}
-
-export async function download(path: string, fileName: string) {
-  const link = document.createElement("a");
-  link.href = URL.createObjectURL(await (await send("GET", path)).blob());
-  link.download = fileName;
-  link.click();
-  URL.revokeObjectURL(link.href);
 }
 
 interface Backup {

@@ -230,6 +230,7 @@ export function UserPage({ id, connector, parts }: { id: string; connector: stri
     );
   }
   const name = nameOf(user);
+  const person = { user: user.subject, connector: user.connector };
   const own = ownUsers.users.find((each) => each.id === user.id);
   const claims = Object.entries(own?.claims ?? {}).map(([claim, value]) => `${claim}: ${text(value)}`);
   const change = async (verb: "disable" | "enable") => {
@@ -306,7 +307,10 @@ export function UserPage({ id, connector, parts }: { id: string; connector: stri
             }}
           />
         </Card>
-        <Card title="As last confirmed">
+        <Card
+          title="As last confirmed"
+          aside={may("GET /access") && <Link to={withQuery("/access", person)}>What they can use</Link>}
+        >
           <Facts
             facts={{
               Groups: text([user.groups ?? [], user.scim_groups ?? []].flat()),
@@ -330,13 +334,7 @@ export function UserPage({ id, connector, parts }: { id: string; connector: stri
       ))}
       <Card
         title="Logins and denials"
-        aside={
-          may("GET /explain") && (
-            <Link to={withQuery("/explain", { user: user.subject, connector: user.connector })}>
-              Explain a decision
-            </Link>
-          )
-        }
+        aside={may("GET /explain") && <Link to={withQuery("/explain", person)}>Explain a decision</Link>}
       >
         <LoginTable query={{ subject: user.subject, connector: user.connector }} />
       </Card>

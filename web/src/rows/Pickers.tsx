@@ -8,17 +8,19 @@ const MAX_OFFERED = 2000;
 
 function useChoices(choices?: Choices): string[] {
   const may = useMay();
-  const source = [choices, choices?.otherwise].find((each) => each && may(`GET ${each.path}`));
+  const source = [choices, choices?.otherwise].find((each) => each && may(`GET ${each.path.split("?")[0]}`));
   const { data } = usePoll<never>(source?.path ?? null, 60_000);
   return source && data ? [...new Set(source.pick(data))].slice(0, MAX_OFFERED) : [];
 }
 
 type InputProps = InputHTMLAttributes<HTMLInputElement>;
+type PickerProps = { choices?: Choices | string[]; except?: unknown[] } & InputProps;
 
 /** It also takes a name that is not offered, such as a pattern or a model that is yet to come. */
-export function Picker({ choices, except = [], ...input }: { choices?: Choices; except?: unknown[] } & InputProps) {
+export function Picker({ choices, except = [], ...input }: PickerProps) {
   const list = useId();
-  const offered = useChoices(choices).filter((name) => !except.includes(name));
+  const loaded = useChoices(Array.isArray(choices) ? undefined : choices);
+  const offered = (Array.isArray(choices) ? choices : loaded).filter((name) => !except.includes(name));
   if (!choices) return <input {...input} />;
   return (
     <>

@@ -72,17 +72,18 @@ interface CursorPagerProps {
   cursors: string[];
   next?: string | null;
   onMove: (cursors: string[]) => void;
+  words?: [back: string, on: string];
 }
 
-/** For logs, which grow at their head. */
-export function CursorPager({ cursors, next, onMove }: CursorPagerProps) {
+/** For logs, which grow at their head, and other lists whose length is not known. */
+export function CursorPager({ cursors, next, onMove, words = ["Newer", "Older"] }: CursorPagerProps) {
   return (
     <div className="pager">
       <button disabled={cursors.length === 0} onClick={() => onMove(cursors.slice(0, -1))}>
-        Newer
+        {words[0]}
       </button>
       <button disabled={!next || next === cursors.at(-1)} onClick={() => onMove([...cursors, next ?? ""])}>
-        Older
+        {words[1]}
       </button>
     </div>
   );

@@ -1,0 +1,55 @@
+// Who gains or loses what by a change of the configuration, in the node's words and order.
+import { useState } from "react";
+import { Badge, Notice } from "../ui/basics";
+import { count, plural } from "../ui/format";
+import type { Change, Changes } from "./types";
+
+/** More would push the differences of the settings out of sight. */
+const SHOWN_AT_FIRST = 8;
+/** The node's sentence names so many people, and only counts more. */
+const NAMED_IN_TEXT = 3;
+
+const BADGES = {
+  gains: <Badge tone="accent">Gain</Badge>,
+  loses: <Badge tone="bad">Loss</Badge>,
+  unknown: <Badge tone="warn">Unknown</Badge>,
+};
+
+function Sentence({ change: { who, text, users, count: total } }: { change: Change }) {
+  if (who !== "user" || total <= NAMED_IN_TEXT) return <span>{text}</span>;
+  const isMixed = users.some(({ connector }) => connector !== users[0]!.connector);
+  return (
+    <details>
+      <summary>{text}</summary>
+      {users.map(({ user, connector }) => (isMixed ? `${user} (${connector})` : user)).join(", ")}
+      {total > users.length && ` and ${count(total - users.length)} more`}
+    </details>
+  );
+}
+
+export function AccessChanges({ access: { people, alerts, changes, more } }: { access: Changes }) {
+  const [isWhole, setWhole] = useState(false);
+  return (
+    <section className="gains" aria-label="Who gains or loses what">
+      <h3>Who gains or loses what</h3>
+      <Notice>{alerts.map(({ text }) => `Attention: ${text}`).join("\n")}</Notice>
+      {changes.length === 0 && (
+        <p className="muted">Nobody gains or loses anything. Kith knows {plural(people, "user")}.</p>
+      )}
+      <ul>
+        {(isWhole ? changes : changes.slice(0, SHOWN_AT_FIRST)).map((change, index) => (
+          <li key={index}>
+            {BADGES[change.change]}
+            <Sentence change={change} />
+          </li>
+        ))}
+      </ul>
+      {isWhole && more > 0 && <p className="muted">And {count(more)} more, which the node has left out.</p>}
+      {changes.length > SHOWN_AT_FIRST && (
+        <button aria-expanded={isWhole} onClick={() => setWhole(!isWhole)}>
+          {isWhole ? "Show fewer" : `Show ${count(changes.length - SHOWN_AT_FIRST)} more`}
+        </button>
+      )}
+    </section>
+  );
+}
