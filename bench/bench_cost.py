@@ -1,9 +1,10 @@
 """Cost: instructions, allocations and system calls for each kind of request
 
-Valgrind counts them while one connection makes the requests, one after the other. They are the requests of the
-benchmarks `gateway`, `llm` and `mcp`, with Kith's access log where those have it. NGINX proxies the same bytes and
-parses no body. The kernel's instructions are not counted. The number of system calls depends on whether a peer's
-bytes have arrived by the time of a read, so it needs a quiet machine. The other two counts do not.
+Valgrind counts them while one connection makes the requests, one after the other. The nodes are those of the journey
+Protect, of plain `kith init` with a managed key under a strict budget, and of the benchmark `mcp`. The first two write
+the access log. NGINX proxies the same bytes and parses no body. The kernel's instructions are not counted. The number
+of system calls depends on whether a peer's bytes have arrived by the time of a read, so it needs a quiet machine.
+The other two counts do not.
 
 Only the threads that serve the requests or run guardrails are counted. The cluster's loop and the writers of usage and
 of the log work by the clock, so their share would depend on Valgrind's speed. The rows of CPU include them.
@@ -11,14 +12,16 @@ A single connection also shares no system calls with others, as those of a busy 
 
 Details:
 
-Figures are medians of three rounds. Release 0.3.0 is counted too if `KITH_0_3_0_TUNED_BIN` names its
-`build/tuned/kith`. Valgrind comes from conda-forge, which needs `micromamba`.
+Figures are medians of three rounds. Release 0.4.0 is counted too if `KITH_0_4_0_TUNED_BIN` names its
+`build/tuned/kith`. It runs at level 0.4, with the long form of the same file, and has no journey Tools.
+Valgrind comes from conda-forge, which needs `micromamba`.
 """
 
 import contextlib
 import copy
 import dataclasses
 import http.client
+import itertools
 import json
 import os
 import pathlib
@@ -31,17 +34,16 @@ from typing import Any
 import bench_mcp
 import llm_saturated
 from callgrind import Callgrind
-from harness import mcp
-from harness.browser import Browser
-from harness.cluster import PASSWORD, Cluster
+from harness import journey_files, mcp
 from harness.mcp_server import text_result
-from harness.mock_provider import MockProvider
+from harness.mock_provider import MockProvider, Realm
 from harness.model_gateway import PATHS
 from harness.process import Failure, Process, Run, wait_until
 from harness.web_servers import nginx
 
 UNITS = ("instructions", "allocations", "system_calls")
-GOALS = {"proxied_request": 0.85, "model_call": 0.7, "translated_turn": 0.65, "tool_call": 0.75}  # of 0.3.0's
+RELEASE = "0.4.0"
+GOALS = {"proxied_request": 0.75, "model_call": 0.8}  # of its instructions
 TITLES = {
     f"{scene}_{unit}": f"{title}: {unit.replace('_', ' ')}"
     for unit in UNITS
@@ -54,6 +56,17 @@ TITLES = {
     )
 }
 SERVING = re.compile("Http1Connection|Guardrail6filter|signs_in|4Scan3run")  # parts of mangled names
+CLAIMS = {"email": "alice@example.test", "email_verified": True, "name": "Alice Adams", "groups": ["staff", "ops"]}
+IDENTITY_HEADERS = {
+    "Remote-User": "email",
+    "Remote-Name": "name",
+    "Remote-Email": "email",
+    "Remote-Groups": "groups",
+    "X-Forwarded-User": "email",
+    "X-Forwarded-Email": "email",
+    "X-Forwarded-Groups": "groups",
+    "X-Forwarded-Preferred-Username": "email",
+}
 Counts = dict[str, list[float]]  # by scene, in the order of UNITS
 
 
@@ -90,28 +103,59 @@ def start_origin(bench: Any, site: str, **texts: str) -> int:
     return port
 
 
-def proxy_scenes(bench: Any) -> Iterator[Scene]:
+def protect_in_long_form(bench: Any, realm: Realm, upstream: str) -> journey_files.JourneyNode:
+    node = journey_files.JourneyNode(bench.run, bench.program("kith"), "protect")
+    app = {
+        "name": journey_files.APP_HOST,
+        "type": "proxy",
+        "routePatterns": [journey_files.APP_HOST],
+        "upstream": upstream,
+        "headers": [{"name": name, "value": f"{{{{ oidc.{claim} }}}}"} for name, claim in IDENTITY_HEADERS.items()],
+        "policies": [{"location": "/", "authentication": {"idps": ["oidc"]}, "authorization": {"allowAll": True}}],
+    }
+    config = {
+        "compatibility": "0.4",
+        "http": {"address": f"127.0.0.1:{node.http_port}"},
+        "session": {"cookie": {"disableSecure": True}},
+        "connectors": [realm.connector("oidc", node.app_origin)],
+        "apps": [app],
+    }
+    node.folder.mkdir()
+    node.config_file.write_text(json.dumps(config))
+    return node
+
+
+def proxy_scenes(bench: Any, who: str) -> Iterator[Scene]:
     origin = start_origin(bench, llm_saturated.PROVIDER, body="x" * 1024)
-    cluster = Cluster(bench.run, bench.program("kith"), ["a"], f"http://127.0.0.1:{origin}", prefix="proxy-")
-    (node,) = cluster.start(timeout=300).nodes
-    browser = Browser(cluster.origin).route(node.address)
-    browser.login("/page", "alice", PASSWORD)
-    headers = {"Cookie": browser.cookies.header("localhost", "/")}
-    yield Scene("proxied_request", node.process, node.http_port, origin, "/page", headers, None, b"x" * 1024)
-    node.kill()
+    with contextlib.closing(MockProvider(bench.run.ports.next())) as idp:
+        realm, upstream = idp.realm("corp"), f"http://127.0.0.1:{origin}"
+        realm.claims = CLAIMS
+        if who == RELEASE:
+            node = protect_in_long_form(bench, realm, upstream)
+        else:
+            node = journey_files.protect(bench.run, bench.program("kith"), realm.url, upstream)
+        headers = node.start().sign_in("/page")
+        yield Scene("proxied_request", node.process, node.http_port, origin, "/page", headers, None, b"x" * 1024)
+        node.process.kill()
 
 
 def model_scenes(bench: Any) -> Iterator[Scene]:
+    """The release's `kith init` writes the same file, with its own level."""
     origin = start_origin(bench, llm_saturated.PROVIDER, body=json.dumps(llm_saturated.COMPLETION))
-    (node,) = llm_saturated.start_pinned(bench, "w", origin)
+    node = journey_files.models(bench.run, bench.program("kith")).start()
+    provider = {"type": "openai", "api_key": "none", "dialects": ["chat"], "models": [llm_saturated.MODEL]}
+    node.api.call("PUT", "/providers/openai", {**provider, "base_url": f"http://127.0.0.1:{origin}/v1"})
+    node.api.call("PUT", "/budgets/monthly", {"amount": 10**8})
+    node.api.call("PUT", "/guardrails/pii", {"type": "pii_redact", "user_path": "/guarded", "config": {}})
     for name, user_path, dialect, turns in (
         ("model_call", "/plain", "chat", 0),
         ("translated_turn", "/agent", "messages", llm_saturated.TURNS),
         ("guarded_turn", "/guarded", "messages", llm_saturated.TURNS),
     ):
-        headers = {"Authorization": f"Bearer {llm_saturated.with_key(bench, [node], user_path).key}"}
+        key = {"name": name, "user_path": user_path, "rate_limits": {"requests_per_minute": 10**8}}
+        headers = {"Authorization": f"Bearer {node.api.call('POST', '/auth-keys', key)['value']}"}
         body = llm_saturated.conversation(turns)
-        yield Scene(name, node.process, node.api.port, origin, PATHS[dialect], headers, body, b"lorem")
+        yield Scene(name, node.process, node.http_port, origin, PATHS[dialect], headers, body, b"lorem")
     node.process.kill()
 
 
@@ -125,7 +169,7 @@ def tool_scenes(bench: Any) -> Iterator[Scene]:
         client = mcp.Client([node], token).initialize()
         headers, body = client.call_to_repeat("rego_list", bench_mcp.ARGUMENTS)
         yield Scene("tool_call", node.process, node.http_port, origin, "/mcp", headers, body, b"x" * 1024)
-        node.kill()
+        node.process.kill()
 
 
 def through_nginx(counter: Callgrind, scene: Scene) -> Scene:
@@ -165,28 +209,30 @@ def count_program(bench: Any, who: str, kith: pathlib.Path, of_nginx: Counts | N
     with Run() as run:
         counter, staged = Callgrind(run), copy.copy(bench)
         staged.run, staged.programs = run, counter.wrap(kith)
-        for scenes in (proxy_scenes, model_scenes, tool_scenes):
-            for scene in scenes(staged):
-                counts[scene.name] = count_scene(bench, counter, who, scene)
-                if of_nginx is not None:
-                    proxied = through_nginx(counter, scene)
-                    of_nginx[scene.name] = count_scene(bench, counter, "NGINX", proxied)
-                    proxied.server.kill()
+        tools = () if who == RELEASE else tool_scenes(staged)
+        for scene in itertools.chain(proxy_scenes(staged, who), model_scenes(staged), tools):
+            counts[scene.name] = count_scene(bench, counter, who, scene)
+            if of_nginx is not None:
+                proxied = through_nginx(counter, scene)
+                of_nginx[scene.name] = count_scene(bench, counter, "NGINX", proxied)
+                proxied.server.kill()
     return counts
 
 
 def measure(bench: Any) -> list[dict[str, Any]]:
     peers: dict[str, Counts] = {"NGINX": {}}
     ours = count_program(bench, "Kith", bench.program("kith"), peers["NGINX"])
-    if released := os.environ.get("KITH_0_3_0_TUNED_BIN"):
-        peers["0.3.0"] = count_program(bench, "0.3.0", pathlib.Path(released).resolve())
+    if released := os.environ.get("KITH_0_4_0_TUNED_BIN"):
+        peers[RELEASE] = count_program(bench, RELEASE, pathlib.Path(released).resolve())
     else:
-        bench.say("without release 0.3.0, since KITH_0_3_0_TUNED_BIN is not set")
+        bench.say(f"without release {RELEASE}, since KITH_0_4_0_TUNED_BIN is not set")
     rows = []
     for column, unit in enumerate(UNITS):
         for name, counts in ours.items():
             for peer, theirs in peers.items():
-                goal = GOALS.get(name) if (peer, unit) == ("0.3.0", "instructions") else None
+                if name not in theirs:
+                    continue
+                goal = GOALS.get(name) if (peer, unit) == (RELEASE, "instructions") else None
                 figures = counts[column], peer, theirs[name][column]
                 rows.append(bench_mcp.row(f"{name}_{unit}", "a request", *figures, goal=goal))
     return rows
