@@ -3,11 +3,25 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdio>
+#include <cstring>
 #include <ctime>
 
 #include "base/utf8.h"
 
 namespace kith {
+namespace {
+
+// Eight bytes in lower case. With its high bit taken off, no byte carries into the next.
+uint64_t lower_word(const char* bytes) {
+  constexpr uint64_t kOnes = 0x0101010101010101, kHighBits = kOnes * 0x80;
+  uint64_t word = 0;
+  std::memcpy(&word, bytes, sizeof word);
+  const uint64_t low = word & ~kHighBits;
+  const uint64_t from_a = low + kOnes * (0x80 - 'A'), past_z = low + kOnes * (0x80 - 'Z' - 1);
+  return word | (from_a & ~past_z & ~word & kHighBits) >> 2;
+}
+
+}  // namespace
 
 std::string lower(std::string_view text) {
   std::string out(text);
@@ -17,8 +31,13 @@ std::string lower(std::string_view text) {
 
 bool iequals(std::string_view a, std::string_view b) {
   if (a.size() != b.size()) return false;
-  if (a == b) return true;  // as it is spelled most of the time
-  return std::equal(a.begin(), a.end(), b.begin(), [](char x, char y) { return lower(x) == lower(y); });
+  constexpr size_t kWord = sizeof(uint64_t);
+  if (a.size() < kWord)
+    return std::ranges::equal(a, b, [](char x, char y) { return x == y || lower(x) == lower(y); });
+  const size_t last = a.size() - kWord;  // overlaps the word before it
+  for (size_t at = 0; at < last; at += kWord)
+    if (lower_word(&a[at]) != lower_word(&b[at])) return false;
+  return lower_word(&a[last]) == lower_word(&b[last]);
 }
 
 std::vector<std::string_view> split(std::string_view text, char separator) {

@@ -6,6 +6,7 @@
 #include <cstring>
 #include <limits>
 
+#include "base/byte_block.h"
 #include "base/recycle.h"
 #include "base/text.h"
 #include "base/utf8.h"
@@ -22,30 +23,23 @@ constexpr std::string_view kOrder[] = {
     "bytes_in",    "bytes_out", "upstream",   "served_by", "forwarded_to", "user_id",
     "session_ref", "decision",  "rule",       "reason",    "error",        "error_code"};
 
-// Sixteen characters, looked at together. As signed numbers those beyond ASCII are below zero.
-using Block = signed char __attribute__((vector_size(16)));
-
 // Stands in a JSON string as it is.
-template <class Text>  // a Block, or one signed char
+template <class Text>  // a ByteBlock, or one signed char
 auto is_plain(Text text) {
   return (text >= 0x20) & (text != '"') & (text != '\\') & (text != 0x7f);
 }
 // Needs no quotes in key=value form.
 template <class Text>
 auto is_word(Text text) {
-  return is_plain(text) & (text != ' ') & (text != '=');
+  return (text > ' ') & (text != '"') & (text != '\\') & (text != 0x7f) & (text != '=');
 }
 
-bool all(Block truths) {
-  uint64_t halves[2];
-  std::memcpy(halves, &truths, sizeof halves);
-  return (halves[0] & halves[1]) == ~uint64_t{0};
-}
+bool all(ByteBlock truths) { return bits_of(truths) == 0xffff; }
 
 // Copies a text of one to two words by its first and its last, and fills a block with these. A block that is
 // put together in memory cannot be read until all its parts are written.
 template <class Word>
-Block copy_ends(char* to, std::string_view text) {
+ByteBlock copy_ends(char* to, std::string_view text) {
   constexpr uint64_t kRepeat = ~uint64_t{0} / std::numeric_limits<Word>::max();
   auto copy = [&](size_t at) {
     Word word;
@@ -53,14 +47,14 @@ Block copy_ends(char* to, std::string_view text) {
     std::memcpy(to + at, &word, sizeof word);
     return word * kRepeat;
   };
-  using Halves = uint64_t __attribute__((vector_size(sizeof(Block))));
-  return std::bit_cast<Block>(Halves{copy(0), copy(text.size() - sizeof(Word))});
+  using Halves = uint64_t __attribute__((vector_size(sizeof(ByteBlock))));
+  return std::bit_cast<ByteBlock>(Halves{copy(0), copy(text.size() - sizeof(Word))});
 }
 
 // Whether all characters are such. They are copied on the way.
-template <class Test>  // for a Block
-bool copy_if_all(char* to, std::string_view text, Test test) {
-  Block block;
+template <class Test>  // for a ByteBlock
+[[gnu::always_inline]] inline bool copy_if_all(char* to, std::string_view text, Test test) {
+  ByteBlock block;
   if (text.size() < sizeof block) {
     if (text.size() >= 8) return all(test(copy_ends<uint64_t>(to, text)));
     if (text.size() >= 4) return all(test(copy_ends<uint32_t>(to, text)));
@@ -97,6 +91,31 @@ class Writer {
   }
 
   void add(std::string_view key, std::string_view value, bool quoted = true) {
+    if (!add_words(key, value)) add_any(key, value, quoted);
+  }
+
+  char* finish() {
+    put(json_ ? "}\n" : "\n");
+    return at_;
+  }
+
+ private:
+  // Nearly all fields of the key=value form need neither quotes nor a cut. False: nothing was added.
+  bool add_words(std::string_view key, std::string_view value) {
+    static_assert(kMaxLogValue + 4 <= kMaxLogLine);
+    const auto used = static_cast<size_t>(at_ - begin_);
+    if (json_ || used == 0 || value.empty() || used + key.size() + value.size() > kMaxLogValue) return false;
+    const auto are_words = [](ByteBlock some) { return is_word(some); };
+    char* const blank = at_;
+    char* const sign = blank + 1 + key.size();
+    if (!copy_if_all(blank + 1, key, are_words) || !copy_if_all(sign + 1, value, are_words)) return false;
+    *blank = ' ';
+    *sign = '=';
+    at_ = sign + 1 + value.size();
+    return true;
+  }
+
+  [[gnu::noinline]] void add_any(std::string_view key, std::string_view value, bool quoted) {
     char* const before = at_;
     const bool first = at_ - begin_ == (json_ ? 1 : 0);
     if (json_) {
@@ -117,12 +136,6 @@ class Writer {
     if (at_ - begin_ + 2 > static_cast<ptrdiff_t>(kMaxLogLine)) at_ = before;
   }
 
-  char* finish() {
-    put(json_ ? "}\n" : "\n");
-    return at_;
-  }
-
- private:
   void put(std::string_view text) {
     std::memcpy(at_, text.data(), text.size());
     at_ += text.size();
@@ -144,7 +157,7 @@ class Writer {
 bool Writer::put_without_quotes(std::string_view value, bool quoted) {
   if (value.empty() || value.size() > kMaxLogValue) return false;
   if (json_ && (quoted || !is_bare(value))) return false;
-  if (!copy_if_all(at_, value, [](Block some) { return is_word(some); })) return false;
+  if (!copy_if_all(at_, value, [](ByteBlock some) { return is_word(some); })) return false;
   at_ += value.size();
   return true;
 }
@@ -152,7 +165,7 @@ bool Writer::put_without_quotes(std::string_view value, bool quoted) {
 // Text as the inside of a JSON string, cut when it gets long: valid UTF-8 stays, all else (controls,
 // quotes, broken or overlong sequences, line separators that some readers break at) is escaped.
 void Writer::put_escaped(std::string_view text) {
-  if (text.size() <= kMaxLogValue && copy_if_all(at_, text, [](Block some) { return is_plain(some); })) {
+  if (text.size() <= kMaxLogValue && copy_if_all(at_, text, [](ByteBlock some) { return is_plain(some); })) {
     at_ += text.size();
     return;
   }

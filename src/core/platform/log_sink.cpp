@@ -196,7 +196,9 @@ class LineSink final : public LineLog, public std::enable_shared_from_this<LineS
     };
     static thread_local Last last;
     const int64_t ms = unix_ms(wall_now_here());
-    if (last.how != &how || last.ms != ms) last = {&how, ms, format_time(how.layout, from_unix_ms(ms))};
+    if (last.how != &how) last = {&how, ms, format_time(how.layout, from_unix_ms(ms))};
+    if (last.ms != ms) move_time(last.text, how.layout, from_unix_ms(last.ms), from_unix_ms(ms));
+    last.ms = ms;
     return last.text;
   }
 

@@ -165,4 +165,15 @@ std::string format_time(std::string_view layout, WallTime time) {
   return out;
 }
 
+void move_time(std::string& text, std::string_view layout, WallTime from, WallTime to) {
+  const auto second = std::chrono::floor<std::chrono::seconds>(to);
+  if (layout != kUsualLayout || std::chrono::floor<std::chrono::seconds>(from) != second) {
+    text = format_time(layout, to);
+    return;
+  }
+  auto ms = (to - second) / 1ms;
+  for (size_t at = text.size() - 2; text[at] != '.'; --at, ms /= 10)
+    text[at] = static_cast<char>('0' + ms % 10);
+}
+
 }  // namespace kith::platform

@@ -15,5 +15,7 @@ Result<std::string> time_layout(std::string_view name_or_layout);
 
 // The time in UTC.
 std::string format_time(std::string_view layout, WallTime time);
+// Turns what format_time() has made of `from` into the text of `to`.
+void move_time(std::string& text, std::string_view layout, WallTime from, WallTime to);
 
 }  // namespace kith::platform

@@ -5,6 +5,21 @@
 namespace kith {
 namespace {
 
+TEST(Iequals, IgnoresTheCaseOfAsciiLettersAloneAtEachPlace) {
+  for (size_t size = 1; size <= 25; ++size) {
+    for (size_t at = 0; at < size; ++at) {
+      std::string one(size, 'Z'), other(size, 'z');
+      for (int byte = 0; byte < 256; ++byte) {
+        for (const int flipped : {0, 0x01, 0x20, 0x80, 0xa0}) {
+          one[at] = static_cast<char>(byte);
+          other[at] = static_cast<char>(byte ^ flipped);
+          ASSERT_EQ(iequals(one, other), lower(one[at]) == lower(other[at])) << one << " " << other;
+        }
+      }
+    }
+  }
+}
+
 TEST(Duration, ReadsTheDocumentedForms) {
   EXPECT_EQ(*parse_duration("300ms"), 300ms);
   EXPECT_EQ(*parse_duration("1.5h"), 90min);

@@ -73,6 +73,18 @@ TEST(Secret, ComparesInConstantTimeAndByLengthFirst) {
   EXPECT_TRUE(equal_constant_time({}, {}));
 }
 
+TEST(Secret, DiffersByOneByteAtAnyPlaceOfAnyLength) {
+  for (size_t size = 1; size <= 70; ++size) {
+    const Bytes right(size, 7);
+    EXPECT_TRUE(equal_constant_time(right, Bytes(size, 7)));
+    for (size_t at = 0; at < size; ++at) {
+      Bytes wrong = right;
+      wrong[at] = 6;
+      EXPECT_FALSE(equal_constant_time(right, wrong)) << at << " of " << size;
+    }
+  }
+}
+
 TEST(Secret, WipesItsMemory) {
   Bytes memory = to_bytes("hunter2");
   wipe(memory);

@@ -218,6 +218,19 @@ TEST(LogSink, lines_of_many_threads_do_not_mix) {
   }
 }
 
+TEST(TimeLayout, a_text_that_is_moved_in_either_direction_is_that_of_its_new_time) {
+  for (const char* name : {"RFC3339Milli", "RFC3339Nano", "Kitchen"}) {
+    const std::string layout = *time_layout(name);
+    WallTime time = from_unix_ms(1136214245'070);
+    std::string text = format_time(layout, time);
+    for (const auto step : {1ms, 928ms, -992ms, 993ms, -1ms, 1000ms, 86'400'000ms}) {
+      move_time(text, layout, time, time + step);
+      time += step;
+      EXPECT_EQ(text, format_time(layout, time));
+    }
+  }
+}
+
 TEST(TimeLayout, writes_the_named_layouts_as_go_does) {
   const WallTime time = from_unix_ms(1136214245'070);  // Mon Jan 2 15:04:05.070 2006 UTC
   const std::pair<const char*, const char*> table[] = {
