@@ -8,8 +8,7 @@
 namespace kith::http {
 
 bool same_folded(std::string_view a, std::string_view b) {
-  return a.size() == b.size() && std::equal(a.begin(), a.end(), b.begin(),
-                                            [](char x, char y) { return fold_name(x) == fold_name(y); });
+  return std::ranges::equal(a, b, [](char x, char y) { return x == y || fold_name(x) == fold_name(y); });
 }
 
 bool Header::same(std::string_view other) const { return iequals(name, other); }
@@ -46,10 +45,12 @@ void Headers::reserve(size_t fields, size_t bytes) {
 }
 
 void Headers::add(const Header& header) {
-  push(text_.copy(header.name), text_.copy(header.value), header.checked);
+  list_.push_back({text_.copy(header.name), text_.copy(header.value), header.key, header.checked});
 }
 
 void Headers::add_named(Name name, std::string_view value) {
+  constexpr size_t kUsualFields = 12;  // of a head that we make
+  if (list_.capacity() == 0) list_.reserve(kUsualFields);
   list_.push_back({name.text, text_.copy(value), name.key, chars::all_value(value)});
 }
 

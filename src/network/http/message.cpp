@@ -88,9 +88,9 @@ CookieLookup find_cookie(const Headers& headers, std::string_view name) {
 
 std::string strip_cookies(std::string_view value, const std::function<bool(std::string_view)>& drop) {
   std::string kept;
-  kept.reserve(value.size());
   each_cookie(value, [&](std::string_view name, std::string_view pair) {
     if (drop(name)) return;
+    kept.reserve(value.size());
     if (!kept.empty()) kept += "; ";
     kept += pair;
   });

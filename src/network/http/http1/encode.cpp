@@ -20,6 +20,13 @@ Error unsendable(std::string_view what) {
   return Error(Code::invalid, "cannot be sent: " + std::string(what));
 }
 
+// Response splitting ends here, whatever the values were made from.
+Result<void> check_sendable(const Header& header) {
+  if (!chars::is_token(header.name)) return unsendable("a header name");
+  if (!chars::all_value(header.value)) return unsendable("the value of " + std::string(header.name));
+  return {};
+}
+
 // Writes a head behind what `out` holds, into room that is made once.
 class HeadWriter {
  public:
@@ -39,20 +46,18 @@ class HeadWriter {
   }
   void put_number(uint64_t number) { at_ = std::to_chars(at_, end_, number).ptr; }
   void put_field(std::string_view name, std::string_view value) {
-    put(name).put(": ").put(value).put("\r\n");
+    KITH_CHECK(name.size() + value.size() + 4 <= static_cast<size_t>(end_ - at_));
+    char* to = at_ + name.copy(at_, name.size());
+    *to++ = ':';
+    *to++ = ' ';
+    to += value.copy(to, value.size());
+    *to++ = '\r';
+    *to++ = '\n';
+    at_ = to;
   }
   void put_length(uint64_t length) {
     put("Content-Length: ").put_number(length);
     put("\r\n");
-  }
-  // Checked: response splitting ends here, whatever the values were made from.
-  Result<void> put_header(const Header& header) {
-    if (!header.checked) {
-      if (!chars::is_token(header.name)) return unsendable("a header name");
-      if (!chars::all_value(header.value)) return unsendable("the value of " + std::string(header.name));
-    }
-    put_field(header.name, header.value);
-    return {};
   }
 
  private:
@@ -84,7 +89,8 @@ Result<void> encode_response(std::string& out, const ResponseHead& head, const R
   for (const Header& header : head.headers) {
     if (hops.contains(header)) continue;
     if (header.is("date")) dated = true;
-    KITH_TRY_VOID(to.put_header(header));
+    if (!header.checked) KITH_TRY_VOID(check_sendable(header));
+    to.put_field(header.name, header.value);
   }
   if (!dated && !wire.date.empty()) to.put_field("Date", wire.date);
 
@@ -122,7 +128,8 @@ Result<void> encode_request(std::string& out, const RequestHead& head, const Tar
   const NameSet& hops = hop_headers();
   for (const Header& header : head.headers) {
     if (hops.contains(header) || header.is("host")) continue;
-    KITH_TRY_VOID(to.put_header(header));
+    if (!header.checked) KITH_TRY_VOID(check_sendable(header));
+    to.put_field(header.name, header.value);
   }
   if (!head.upgrade.empty()) to.put("Connection: Upgrade\r\n").put_field("Upgrade", head.upgrade);
   if (head.chunked) {

@@ -116,6 +116,13 @@ int minor_version(std::string_view text) {
   return versioned ? -1 : -2;
 }
 
+// Whether the text is what Authority::text() would put together again.
+bool is_canonical_host(std::string_view text, const Authority& parsed) {
+  if (!text.starts_with(parsed.host)) return false;
+  text.remove_prefix(parsed.host.size());
+  return text.empty() || (text.starts_with(':') && !text.starts_with(":0"));
+}
+
 bool keeps_alive(const Fields& fields, int minor) {
   return !fields.close && (minor >= 1 || fields.keep_alive);
 }
@@ -249,7 +256,7 @@ HeadState RequestParser::parse_headers(std::string_view lines) {
   if (fields.hosts == 1) {
     auto authority = parse_authority(fields.host);
     if (!authority) return refuse(400, "malformed Host");
-    head_.host = authority->text();
+    head_.host = is_canonical_host(fields.host, *authority) ? std::string(fields.host) : authority->text();
     if (!authority_.empty() && authority_ != head_.host) return refuse(400, "the target's host is not Host");
   } else {
     head_.host = authority_;

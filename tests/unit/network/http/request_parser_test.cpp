@@ -108,6 +108,11 @@ TEST(RequestParser, TakesANameWithADotBehindItForTheSameName) {
   EXPECT_EQ(parse_ok("GET http://app.test./ HTTP/1.1\r\nHost: app.test\r\n\r\n").head.host, "app.test");
 }
 
+TEST(RequestParser, SpellsAPortInOneWay) {
+  EXPECT_EQ(parse_ok("GET / HTTP/1.1\r\nHost: app.test:80\r\n\r\n").head.host, "app.test:80");
+  EXPECT_EQ(parse_ok("GET / HTTP/1.1\r\nHost: app.test:080\r\n\r\n").head.host, "app.test:80");
+}
+
 struct Refused {
   const char* what;
   std::string_view text;
