@@ -1,5 +1,6 @@
 #include "gateway/access_log.h"
 
+#include "base/decimal.h"
 #include "base/recycle.h"
 
 namespace kith::gateway {
@@ -19,7 +20,7 @@ void write_access_log(const Log& log, Level level, const RequestContext& context
   const std::string client =
       context.client.peer_trusted ? context.client.address.text() : context.client.forwarded_for;
   recycle::Vector<Field> fields;
-  fields.reserve(20);
+  fields.reserve(context.mode_facts ? 32 : 20);
   auto add = [&](std::string_view key, std::string_view value) {
     if (!value.empty()) fields.emplace_back(key, value);
   };
@@ -35,8 +36,8 @@ void write_access_log(const Log& log, Level level, const RequestContext& context
   // Unanswered: the server says 500, or there was nobody left to answer, which other proxies call 499.
   const int unanswered = context.reason == kClientGone ? 499 : 500;
   fields.emplace_back("status", context.exchange.status() == 0 ? unanswered : context.exchange.status());
-  fields.emplace_back("duration_seconds",
-                      std::chrono::duration<double>(facts.finished - context.started).count());
+  const Decimal<6> seconds(static_cast<uint64_t>((facts.finished - context.started + 500ns) / 1us));
+  fields.emplace_back("duration_seconds", seconds.text()).quoted = false;
   fields.emplace_back("bytes_in", context.exchange.bytes_in());
   fields.emplace_back("bytes_out", context.exchange.bytes_out());
   if (context.server) add("upstream", context.server->origin);

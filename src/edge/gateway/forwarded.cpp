@@ -68,7 +68,7 @@ void append_value(Text& out, std::string_view value) {
     return;
   }
   out += '"';
-  if (value.find_first_of("\"\\") == kNone) {
+  if (value.find('"') == kNone && value.find('\\') == kNone) {
     out.append(value).append("\"");
     return;
   }

@@ -7,7 +7,10 @@ void ObservedExchange::observe(http::ResponseHead& head) {
   if (adapt_) adapt_(head);
   status_ = head.status;
   if (another_answers_) return;
-  for (const http::Header& header : ours_) head.headers.set(header.name, header.value);
+  for (const http::Header& header : ours_) {
+    head.headers.remove(header.name);
+    head.headers.add(header);
+  }
   if (cookie_.empty()) return;
   head.headers.set("Cache-Control", "no-store");
 }

@@ -32,10 +32,9 @@ Result<std::string> clean_prefix(std::string_view text) {
 }
 
 std::string_view host_name(std::string_view host) {
-  size_t bracket = host.rfind(']');
-  size_t colon = host.rfind(':');
-  if (colon == std::string_view::npos || (bracket != std::string_view::npos && colon < bracket)) return host;
-  return host.substr(0, colon);
+  for (size_t end = host.size(); end > 0 && host[end - 1] != ']'; --end)
+    if (host[end - 1] == ':') return host.substr(0, end - 1);
+  return host;
 }
 
 Result<void> Router::add(std::string_view pattern, size_t app) {

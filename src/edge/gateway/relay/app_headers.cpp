@@ -30,17 +30,39 @@ const identity::Identity* find_admitted_user(const RequestContext& context) {
 
 }  // namespace
 
+void AppHeaders::remove_reserved(const App& app, http::Headers& headers) {
+  if (app.injected_alone.empty()) return;
+  http::NameSet& names = reserved_[&app];
+  if (names.empty())
+    for (const std::string& name : app.injected_alone) names.add(name);
+  headers.remove_if([&names](const http::Header& header) { return names.contains(header); });
+}
+
 void AppHeaders::add(const RequestContext& context, http::Headers& headers) {
   context.assertions->add(context, headers);
-  if (context.app->identity_headers.is_on())
-    context.app->identity_headers.add(context.is_preflight ? nullptr : find_admitted_user(context), headers);
   // Nobody has been authorized, and a fixed header may be a credential.
-  if (context.is_preflight) return;
-  inject_headers(headers, context.app->config.headers, context.claims(),
-                 [this, &context](const HeaderConfig& header, std::string_view cause) {
-                   note_dropped(context, header, cause);
-                 });
+  if (context.is_preflight) return context.app->identity_headers.add(nullptr, headers);
+  add_from_claims(context, headers);
   if (!context.hook_effects.headers.empty()) apply_hook_headers(context, headers);
+}
+
+void AppHeaders::add_from_claims(const RequestContext& context, http::Headers& headers) {
+  const App& app = *context.app;
+  if (!app.identity_headers.is_on() && app.config.headers.empty()) return;
+  const identity::Identity* user = app.identity_headers.is_on() ? find_admitted_user(context) : nullptr;
+  if (const http::Headers* known = memo_.find(context, user)) {
+    for (const http::Header& header : *known) headers.add(header);
+    return;
+  }
+  const auto before = std::ssize(headers);
+  bool is_complete = true;
+  app.identity_headers.add(user, headers);
+  const auto dropped = [&](const HeaderConfig& header, std::string_view cause) {
+    is_complete = false;  // so that its warning comes again
+    note_dropped(context, header, cause);
+  };
+  inject_headers(headers, app.config.headers, context.claims(), std::cref(dropped));
+  if (is_complete) memo_.note(context, user, {headers.begin() + before, headers.end()});
 }
 
 void AppHeaders::note_dropped(const RequestContext& context, const HeaderConfig& header,

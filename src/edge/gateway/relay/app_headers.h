@@ -9,6 +9,7 @@
 
 #include "base/log.h"
 #include "gateway/context.h"
+#include "gateway/relay/header_memo.h"
 
 namespace kith::gateway {
 
@@ -17,14 +18,19 @@ class AppHeaders {
  public:
   explicit AppHeaders(Log log) : log_(std::move(log)) {}
 
+  // Removes the names of App::injected_alone, in any spelling.
+  void remove_reserved(const App& app, http::Headers& headers);
   void add(const RequestContext& context, http::Headers& headers);
 
  private:
   static constexpr Duration kLogInterval = 1min;  // for each header and cause
 
+  void add_from_claims(const RequestContext& context, http::Headers& headers);
   void note_dropped(const RequestContext& context, const HeaderConfig& header, std::string_view cause);
 
   std::map<std::pair<const HeaderConfig*, std::string_view>, MonoTime> logged_;
+  std::map<const App*, http::NameSet> reserved_;
+  HeaderMemo memo_;
   Log log_;
 };
 

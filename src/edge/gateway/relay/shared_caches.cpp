@@ -51,8 +51,10 @@ void keep_from_shared_caches(const RequestContext& context, http::Headers& respo
   if ((!has_user || directives.offers_sharing) && is_open_to_strangers(context)) return;
   std::string& value = directives.for_browsers;
   if (!directives.forbids_sharing) value.insert(0, value.empty() ? "private" : "private, ");
-  response.remove_if(overrides_cache_control);
-  response.set("Cache-Control", value);
+  response.remove_if([](const http::Header& header) {
+    return header.is("Cache-Control") || overrides_cache_control(header);
+  });
+  response.add_named("Cache-Control", value);
 }
 
 }  // namespace kith::gateway

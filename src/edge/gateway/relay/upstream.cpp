@@ -69,11 +69,11 @@ bool is_grpc(const http::RequestHead& request) {
   return request.headers.get("Content-Type").starts_with("application/grpc");
 }
 
-Result<http::ClientRequest> Upstream::make_request(RequestContext& context, const Server& server) {
+Result<void> Upstream::make_request(RequestContext& context, const Server& server,
+                                    http::ClientRequest& request) {
   const http::RequestHead& from = context.request();
   const AppConfig& app = context.app->config;
   const UpstreamConfig& upstream = context.pool->config;
-  http::ClientRequest request;
   request.url.scheme = server.url.scheme;
   request.url.host = server.url.host;
   request.url.port = server.url.port;
@@ -101,7 +101,7 @@ Result<http::ClientRequest> Upstream::make_request(RequestContext& context, cons
                       .prefix = app.strip_prefix};
   request.head.headers = upstream_headers(from, context.routes.injected, context.routes.cookies, facts);
   context.trace.replace_in(request.head.headers);
-  for (const std::string& name : context.app->injected_alone) request.head.headers.remove_folded(name);
+  app_headers_.remove_reserved(*context.app, request.head.headers);
   if (!context.is_safe_method())
     map_webdav_headers(request.head.headers, context, mount_of(context), request.host_header);
   app_headers_.add(context, request.head.headers);
@@ -121,7 +121,7 @@ Result<http::ClientRequest> Upstream::make_request(RequestContext& context, cons
   request.body_timeout = kSilence;
   request.keep_alive = upstream.keep_alive;
   if (upstream.http2) request.head.takes_trailers = from.headers.has_token("TE", "trailers");
-  return request;
+  return {};
 }
 
 runtime::Task<void> Upstream::run(RequestContext& context, UpstreamPool& pool) {
@@ -201,7 +201,8 @@ runtime::Task<Result<Upstream::Response>> Upstream::ask(RequestContext& context,
     tried |= uint64_t{1} << *next;
     use.emplace(servers, *next, ports_.loop.now());
     context.server = &server;
-    KITH_CO_TRY(http::ClientRequest request, make_request(context, server));
+    http::ClientRequest request;
+    KITH_CO_TRY_VOID(make_request(context, server, request));
     http::Progress progress;
     request.progress = &progress;
     request.uploads = uploads;

@@ -47,7 +47,7 @@ class Upstream {
   runtime::Task<void> serve(RequestContext& context, runtime::Scope* uploads);
   using Response = std::unique_ptr<http::ClientResponse>;
 
-  Result<http::ClientRequest> make_request(RequestContext& context, const Server& server);
+  Result<void> make_request(RequestContext& context, const Server& server, http::ClientRequest& request);
   // Asks one server after the other while that does no harm. use: the request at the last of them.
   runtime::Task<Result<Response>> ask(RequestContext& context, runtime::Scope* uploads,
                                       std::optional<Servers::Use>& use);

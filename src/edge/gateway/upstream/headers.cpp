@@ -62,8 +62,8 @@ http::NameSet connection_names(const http::Headers& headers) {
 bool is_control(char c) { return static_cast<uint8_t>(c) < 0x20 || c == 0x7f; }
 
 // Beside what was received: what we add to a head.
-constexpr size_t kOwnHeaders = 12;
-constexpr size_t kOwnBytes = 400;
+constexpr size_t kOwnHeaders = 20;
+constexpr size_t kOwnBytes = 640;
 
 }  // namespace
 
