@@ -6,11 +6,16 @@ namespace kith::modes::llm::dialects {
 
 namespace {
 
-bool member_has_key(std::string_view body, const Request::Member& member, std::string_view key) {
-  const std::string_view inside = body.substr(member.key + 1, member.key_size - 2);
-  if (inside.size() < key.size()) return false;
-  if (!key.empty() && inside.front() != key.front() && inside.front() != '\\') return false;
+[[gnu::noinline]] bool is_key_spelt_as(std::string_view inside, std::string_view key) {
   return inside.find('\\') == std::string_view::npos ? inside == key : unescape(inside) == key;
+}
+
+// Most keys differ in their size or their first byte.
+inline bool member_has_key(std::string_view body, const Request::Member& member, std::string_view key) {
+  if (member.key_size - 2 < key.size()) return false;
+  const char first = body[member.key + 1];
+  if (!key.empty() && first != key.front() && first != '\\') return false;
+  return is_key_spelt_as(body.substr(member.key + 1, member.key_size - 2), key);
 }
 
 }  // namespace

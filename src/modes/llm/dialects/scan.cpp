@@ -138,15 +138,17 @@ std::optional<ApiError> scan_request(Dialect dialect, Operation operation, std::
 
   std::array<bool, kDecidingFields.size()> seen{};
   for (const Json value : index.root()) {
-    for (size_t at = 0; at < kDecidingFields.size(); ++at) {
-      const std::string_view field = kDecidingFields[at];
-      if (!folds_to(value.key(), field)) continue;
-      if (value.key() != field) return invalid_field(field, "must be written in lower case");
-      if (std::exchange(seen[at], true)) return invalid_field(field, "is given twice");
-      if (!value) break;
-      if (auto error = read_deciding_field(field, value, out)) return error;
-      break;
+    const auto* found = std::ranges::find(kDecidingFields, value.key().escaped());
+    if (found == kDecidingFields.end()) {
+      found = std::ranges::find_if(kDecidingFields,
+                                   [value](std::string_view field) { return folds_to(value.key(), field); });
+      if (found == kDecidingFields.end()) continue;
+      if (value.key() != *found) return invalid_field(*found, "must be written in lower case");
     }
+    if (std::exchange(seen[static_cast<size_t>(found - kDecidingFields.begin())], true))
+      return invalid_field(*found, "is given twice");
+    if (!value) continue;
+    if (auto error = read_deciding_field(*found, value, out)) return error;
   }
   if (out.model.empty()) return invalid_field("model", "is required");
   if (dialect == Dialect::messages)

@@ -33,6 +33,11 @@ void take_tier(Json value, std::string& tier) {
 
 Json either(Json one, Json other) { return one ? one : other; }
 
+Json either_member(Json object, std::string_view name, std::string_view other) {
+  const Json found = object[name];
+  return found ? found : object[other];
+}
+
 void read_stated_cost(Json counts, Usage& usage) {
   constexpr double kTicksPerDollar = 1e10;
   const Json cost = counts["cost"];
@@ -46,14 +51,29 @@ void read_stated_cost(Json counts, Usage& usage) {
     usage.cost_usd = *ticks / kTicksPerDollar;
 }
 
-void read_input_details(Json counts, Usage& usage) {
-  const Json details = either(counts["prompt_tokens_details"],
-                              either(counts["input_tokens_details"], counts["input_token_details"]));
+// The counts if they have a member that OpenAI's own lack, and otherwise nothing. That spares most responses
+// the search for each name of the other providers.
+Json if_extended(Json counts) {
+  if (!counts.is_object()) return {};
+  for (const Json member : counts) {
+    std::string_view name = member.key().escaped();
+    if (name.ends_with("_details")) name.remove_suffix(std::string_view("_details").size());
+    if (name != "prompt_tokens" && name != "completion_tokens" && name != "input_tokens" &&
+        name != "output_tokens" && name != "total_tokens")
+      return counts;
+  }
+  return {};
+}
+
+void read_input_details(Json counts, Json extended, Usage& usage) {
+  const Json details = either(either_member(counts, "prompt_tokens_details", "input_tokens_details"),
+                              extended["input_token_details"]);
+  if (!details && !extended) return;
   take(details["cached_tokens"], usage.cache_read_tokens);
   // DeepSeek, Moonshot, Mistral and xAI.
   for (const std::string_view name :
        {"prompt_cache_hit_tokens", "cached_tokens", "num_cached_tokens", "cached_prompt_text_tokens"})
-    usage.cache_read_tokens = std::max(usage.cache_read_tokens, count_of(counts[name]));
+    usage.cache_read_tokens = std::max(usage.cache_read_tokens, count_of(extended[name]));
   take(details["cache_write_tokens"], usage.cache_write_tokens);
   take(details["audio_tokens"], usage.input_audio_tokens);
   take(details["image_tokens"], usage.input_image_tokens);
@@ -62,27 +82,28 @@ void read_input_details(Json counts, Usage& usage) {
   take(details["cached_tokens_details"]["image_tokens"], usage.cache_image_read_tokens);
 }
 
-void read_output_details(Json counts, Usage& usage) {
-  const Json details = either(counts["completion_tokens_details"],
-                              either(counts["output_tokens_details"], counts["output_token_details"]));
-  take(either(details["reasoning_tokens"], counts["reasoning_tokens"]), usage.reasoning_tokens);
+void read_output_details(Json counts, Json extended, Usage& usage) {
+  const Json details = either(either_member(counts, "completion_tokens_details", "output_tokens_details"),
+                              extended["output_token_details"]);
+  if (!details && !extended) return;
+  take(either(details["reasoning_tokens"], extended["reasoning_tokens"]), usage.reasoning_tokens);
   take(details["audio_tokens"], usage.output_audio_tokens);
   take(details["image_tokens"], usage.output_image_tokens);
-  take(counts["citation_tokens"], usage.citation_tokens);
+  take(extended["citation_tokens"], usage.citation_tokens);
 }
 
-void read_openai_tokens(Json counts, Usage& usage) {
-  const Json input = either(counts["prompt_tokens"], counts["input_tokens"]);
-  const Json output = either(counts["completion_tokens"], counts["output_tokens"]);
+void read_openai_tokens(Json counts, Json extended, Usage& usage) {
+  const Json input = either_member(counts, "prompt_tokens", "input_tokens");
+  const Json output = either_member(counts, "completion_tokens", "output_tokens");
   // Some servers give only the total for embeddings.
   take(input || output ? input : counts["total_tokens"], usage.input_tokens);
   take(output, usage.output_tokens);
-  read_input_details(counts, usage);
-  read_output_details(counts, usage);
+  read_input_details(counts, extended, usage);
+  read_output_details(counts, extended, usage);
   if (!output) return;
   // Perplexity counts these two beside the output and the total.
-  if (counts["citation_tokens"] || counts["num_search_queries"])
-    usage.output_tokens += usage.citation_tokens + count_of(counts["reasoning_tokens"]);
+  if (extended["citation_tokens"] || extended["num_search_queries"])
+    usage.output_tokens += usage.citation_tokens + count_of(extended["reasoning_tokens"]);
   // xAI and Gemini leave reasoning out of the output, which shows in their total.
   if (const uint64_t total = count_of(counts["total_tokens"]); input && total > usage.total_tokens()) {
     const uint64_t hidden = total - usage.total_tokens();
@@ -179,14 +200,16 @@ void UsageReader::read_openai(Json response) {
   take_tier(response["service_tier"], usage_.tier.service_tier);
   const Json counts = response["usage"];
   if (counts.empty()) return;
-  read_openai_tokens(counts, usage_);
+  const Json extended = if_extended(counts);
+  read_openai_tokens(counts, extended, usage_);
+  if (!extended) return;
   read_other_units(counts, usage_);
   read_stated_cost(counts, usage_);
 }
 
 void UsageReader::read_output_items(Json response) {
   if (const Json counts = response["tool_usage"]["image_gen"]; !counts.empty())
-    read_openai_tokens(counts, image_tool());
+    read_openai_tokens(counts, if_extended(counts), image_tool());
   // The whole list repeats the items that a stream has sent one by one.
   UsageReader listed;
   for (const Json item : response["output"]) listed.read_output_item(item);

@@ -362,7 +362,7 @@ runtime::Task<std::optional<Refusal>> Ledger::admit(const Call& call, const Dema
   }
   ticket.reservation = std::make_unique<Reservation>(
       parts, call, demand,
-      demand.exposure != nullptr ? *demand.exposure
+      demand.exposure != nullptr ? Exposure(*demand.exposure)
       : needs_exposure           ? exposure_of(demand.body, demand.path, demand.upload,
                                                parts.config.reserved_output_tokens, demand.indexed)
                                  : Exposure());

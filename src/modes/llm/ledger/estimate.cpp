@@ -141,16 +141,22 @@ void Estimate::start_from(const KnownInput* known) {
 }
 
 bool Estimate::add_model(Biller& biller, const ProviderModel& model, WallTime now) {
+  if (exposure_->is_unbounded) return false;
+  // Most requests ask for no further units, and so have no fee but that of the request itself.
+  static const Usage no_units;
+  if (exposure_->likely == no_units && exposure_->most == no_units && exposure_->file_tokens == 0 &&
+      exposure_->link_tokens == 0) {
+    const Rates* rates = biller.usual_rates(model, now);
+    if (rates != nullptr) add_rates(*rates, {rates->per_request * 1e9, rates->per_request * 1e9});
+    return rates != nullptr;
+  }
   const auto fees_of = [&](Usage usage, double text_tokens) {
     usage.prompt_tokens = usage.input_tokens + static_cast<uint64_t>(text_tokens);
     return biller.bill(model, usage, now).cost;
   };
-  // Most requests ask for no further units, and then the size of the prompt has no rate to pick.
-  static const Usage no_units;
-  const bool is_plain = exposure_->likely == no_units && exposure_->most == no_units;
   const std::optional<Cost> likely = fees_of(exposure_->likely, likely_text_),
-                            most = is_plain ? likely : fees_of(exposure_->most, most_text_);
-  if (exposure_->is_unbounded || !likely || !most) return false;
+                            most = fees_of(exposure_->most, most_text_);
+  if (!likely || !most) return false;
   const auto cost_of_input = [&](uint64_t tokens) {
     if (tokens == 0) return 0.0;
     return fees_of({.input_tokens = tokens, .tier = exposure_->likely.tier}, likely_text_)

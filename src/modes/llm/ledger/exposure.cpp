@@ -70,12 +70,20 @@ uint64_t occurrences(std::string_view text, std::string_view part) {
   return count;
 }
 
-bool names_a_file(std::string_view json) {
-  const size_t first = find_literal(json, R"("file)");
-  return first != std::string_view::npos &&
-         std::ranges::any_of(std::initializer_list<std::string_view>{R"("file_id")", R"("file_url")",
-                                                                     R"("fileUri")", R"("file_uri")"},
-                             [&](std::string_view field) { return has_literal(json.substr(first), field); });
+// One pass finds that the text has none of these words, which all begin with the stem.
+bool has_any_of_stem(std::string_view json, std::string_view stem,
+                     std::initializer_list<std::string_view> words) {
+  const size_t first = find_literal(json, stem);
+  return first != std::string_view::npos && std::ranges::any_of(words, [&](std::string_view word) {
+           return has_literal(json.substr(first), word);
+         });
+}
+
+bool may_have_a_file(std::string_view json) {
+  return has_any_of_stem(json, R"("file)",
+                         {R"("file_id")", R"("file_url")", R"("fileUri")", R"("file_uri")"}) ||
+         has_any_of_stem(json, R"("cached)", {R"("cachedContent")", R"("cached_content")"}) ||
+         has_literal(json, "application/pdf");
 }
 
 // Unlike a text that speaks of PDFs, or a function with a parameter of such a name.
@@ -130,18 +138,14 @@ class Reading {
   }
 
   void read_generation() {
-    tool_limit_ = std::min(largest(root_, {"max_tool_calls"}), kMaxMultiple);
-    read_choices(root_);
-    for (const Json member : root_)
-      if (member) read_member(member);
+    read_members();
     if (out_.most_tool_calls == 0) out_.likely_tool_calls = out_.most_tool_calls = fewest_stated_calls_;
     out_.choices = std::min(out_.choices * prompts_, kMaxMultiple);
     out_.writes_long_cache = has_literal(json_, R"("1h")");
     out_.can_limit_tools = out_.most_tool_calls > 0 && !has_unlimited_tool_;
     const uint64_t links = count_links(json_);
     has_unseen_input_ = has_unseen_input_ || (links > 0 && has_literal(json_, R"("document")"));
-    if (has_unseen_input_ || names_a_file(json_) || has_literal(json_, R"("cachedContent")") ||
-        has_literal(json_, R"("cached_content")") || has_literal(json_, "application/pdf")) {
+    if (has_unseen_input_ || may_have_a_file(json_)) {
       out_.most.input_tokens += kUnseenFileTokens;
       if (has_unseen_input_ || surely_has_a_file(json_)) out_.file_tokens = kUnseenFileTokens;
     }
@@ -228,11 +232,22 @@ class Reading {
     out_.choices = std::clamp(count, out_.choices, kMaxMultiple);
   }
 
+  void read_members() {
+    bool has_read_counts = false;
+    for (const Json member : root_) {
+      // Nearly each request has these, and none of the names below is among them.
+      if (const std::string_view key = member.key().escaped();
+          !member || key == "model" || key == "messages" || key == "max_tokens" || key == "stream")
+        continue;
+      if (!std::exchange(has_read_counts, true)) {
+        tool_limit_ = std::min(largest(root_, {"max_tool_calls"}), kMaxMultiple);
+        read_choices(root_);
+      }
+      read_member(member);
+    }
+  }
+
   void read_member(Json member) {
-    // Nearly each request has these, and none of the names below is among them.
-    if (const Json key = member.key();
-        key == "model" || key == "messages" || key == "max_tokens" || key == "stream")
-      return;
     if (is_named(member, {"service_tier", "serviceTier"})) ask_for(&dialects::Tier::service_tier, member);
     if (is_named(member, {"speed"})) ask_for(&dialects::Tier::speed, member);
     if (is_named(member, {"inference_geo"})) ask_for(&dialects::Tier::inference_geo, member);

@@ -1,9 +1,8 @@
 #include "modes/llm/ledger/ledger.h"
 
 #include <algorithm>
-#include <array>
-#include <charconv>
 
+#include "base/decimal.h"
 #include "base/utf8.h"
 #include "gateway/config.h"
 #include "gateway/routes.h"
@@ -23,6 +22,8 @@ namespace kith::modes::llm::ledger {
 namespace {
 
 constexpr size_t kMaxFactBytes = 256;  // of what a client or a provider chose
+
+using Dollars = Decimal<9>;  // of a metering::Amount
 
 class CallFacts final : public gateway::ModeFacts {
  public:
@@ -74,18 +75,14 @@ class CallFacts final : public gateway::ModeFacts {
 
  private:
   // A Field would round it to millionths, which is the whole cost of a short call.
-  std::string_view cost_text() const {
-    const auto made = std::to_chars(digits_.begin(), digits_.end(), to_dollars(cost_.value_or(0)),
-                                    std::chars_format::fixed, 9);
-    return {digits_.data(), static_cast<size_t>(made.ptr - digits_.data())};
-  }
+  std::string_view cost_text() const { return dollars_.emplace(cost_.value_or(0)).text(); }
 
   std::string_view operation_;
   std::string provider_type_, provider_, key_id_, request_model_, response_model_, response_id_;
   bool has_tokens_ = false, is_cache_hit_ = false;
   uint64_t input_ = 0, output_ = 0, cache_read_ = 0, cache_write_ = 0, reasoning_ = 0;
   std::optional<metering::Amount> cost_;
-  mutable std::array<char, 32> digits_{};
+  mutable std::optional<Dollars> dollars_;
 };
 
 // What the access log and the span say of a model call, in the names of OpenTelemetry's GenAI conventions.
@@ -327,10 +324,7 @@ std::optional<metering::Amount> Ledger::cost_of(const Outcome& outcome) const {
 
 void Ledger::add_cost_header(const Outcome& outcome, http::Headers& headers) const {
   const std::optional<metering::Amount> cost = cost_of(outcome);
-  if (!cost) return;
-  std::array<char, 40> digits{};
-  const auto made = std::to_chars(digits.begin(), digits.end(), to_dollars(*cost), std::chars_format::fixed);
-  headers.add_named("X-Kith-Cost", std::string_view(digits.data(), made.ptr));
+  if (cost) headers.add_named("X-Kith-Cost", Dollars(*cost).shortest());
 }
 
 // Requests before tokens, since what is left of the tokens depends on how the call ends.

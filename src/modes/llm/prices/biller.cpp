@@ -6,6 +6,7 @@
 #include <span>
 
 #include "base/text.h"
+#include "modes/llm/dialects/json_writer.h"
 #include "modes/llm/rows/fields.h"
 #include "modes/llm/traits/traits.h"
 
@@ -64,13 +65,12 @@ constexpr std::array<std::pair<std::string_view, std::string dialects::Tier::*>,
      {"speed", &dialects::Tier::speed},
      {"inference_geo", &dialects::Tier::inference_geo}}};
 
-json::object write_counts(const Usage& usage) {
-  json::object out;
-  if (!usage.model.empty()) out["model"] = usage.model;
+// Into an object that is open. Each call under a budget has such details, so no tree is built for them.
+void write_counts(const Usage& usage, dialects::JsonWriter& out) {
+  if (!usage.model.empty()) out.text("model", usage.model);
   for (const UnitNames& names : kUnits)
-    if (usage.*names.unit > 0) out[names.count] = usage.*names.unit;
-  if (usage.prompt_tokens > 0) out["prompt_tokens"] = usage.prompt_tokens;
-  return out;
+    if (usage.*names.unit > 0) out.number(names.count, usage.*names.unit);
+  if (usage.prompt_tokens > 0) out.number("prompt_tokens", usage.prompt_tokens);
 }
 
 Usage read_counts(const json::object& fields) {
@@ -196,6 +196,12 @@ std::optional<Rates> Biller::rates_for(const ProviderModel& asked, const Usage& 
   return price->at_tier(time, usage.tier, ignored.is_estimated);
 }
 
+const Rates* Biller::usual_rates(const ProviderModel& asked, WallTime time) {
+  Bill ignored;
+  const PricePtr price = choose(asked, Usage(), time, ignored);
+  return price ? price->at(time) : nullptr;
+}
+
 Usage with_iterations(const Usage& usage) {
   Usage sum;
   for (const UnitNames& names : std::span(kUnits).first(kStoredUnits)) {
@@ -211,21 +217,34 @@ std::string billed_details(const Usage& usage, const Bill& bill) {
                           [&usage](const UnitNames& names) { return usage.*names.unit > 0; });
   if (!has_other_units && !bill.is_of_other_model && usage.tier.empty() && usage.iterations.empty())
     return "";
-  json::object details = write_counts(usage);
+  std::string details;
+  dialects::JsonWriter out(details);
+  write_counts(usage, out.object());
   for (const auto& [name, field] : kTierFields)
-    if (!(usage.tier.*field).empty()) details[name] = usage.tier.*field;
-  json::array iterations;
-  for (const Usage& iteration : usage.iterations) iterations.emplace_back(write_counts(iteration));
-  if (!iterations.empty()) details["iterations"] = std::move(iterations);
-  return json::serialize(details);
+    if (!(usage.tier.*field).empty()) out.text(name, usage.tier.*field);
+  if (!usage.iterations.empty()) {
+    out.array("iterations");
+    for (const Usage& iteration : usage.iterations) {
+      write_counts(iteration, out.object());
+      out.end_object();
+    }
+    out.end_array();
+  }
+  out.end_object();
+  return details;
 }
 
 // Earlier releases take the counts from the details wherever there are any, so those must have them.
 std::string with_charge(std::string details, const Usage& tokens, metering::Amount charged,
                         std::span<const std::string> windows) {
   const bool is_plain = details.empty();
-  if (is_plain) details = json::serialize(write_counts(tokens));
-  details.pop_back();
+  constexpr size_t kUsualChargeBytes = 240;
+  details.reserve(details.size() + kUsualChargeBytes);
+  if (is_plain) {
+    write_counts(tokens, dialects::JsonWriter(details).object());
+  } else {
+    details.pop_back();
+  }
   details.append(details.size() > 1 ? "," : "").append(is_plain ? R"("plain":true,)" : "");
   details.append(R"("charged":)").append(std::to_string(charged)).append(R"(,"budgets":[)");
   for (const std::string& window : windows)

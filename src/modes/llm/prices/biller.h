@@ -27,6 +27,8 @@ class Biller {
   Bill bill(const ProviderModel& asked, const Usage& usage, WallTime time);
   // What bill() applies to this usage without its iterations. None: the model has no price.
   std::optional<Rates> rates_for(const ProviderModel& asked, const Usage& usage, WallTime time);
+  // The same for a call of tokens alone at the usual tier, or null. They last until the next call.
+  const Rates* usual_rates(const ProviderModel& asked, WallTime time);
   // What a strict budget reserves with, in place of this biller. A guess can be below the bill, so there a
   // guessed model costs the dearest current price of its maker. It lasts as long as this biller.
   Biller& for_reservations();

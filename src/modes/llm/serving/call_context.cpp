@@ -214,6 +214,7 @@ void CallContext::read_labels(const dialects::Request& request) {
   const bool is_for_budgets = services.config.reads_end_user_in_body && !labels.has_end_user_header;
   for (const std::string_view value :
        {value_of("user"), value_of("safety_identifier"), member(metadata, "user_id")}) {
+    if (value.empty()) continue;
     const std::string name = text_of(value);
     labels.name_end_user(name);
     if (is_for_budgets && labels.budgeted_user.empty()) labels.budgeted_user = end_user_key(name);

@@ -504,9 +504,10 @@ runtime::Task<Result<std::unique_ptr<http::ClientResponse>>> Dispatcher::send(
   for (const auto& [name, value] : prepared.headers) headers.add(name, value);
   const bool is_form = order_.api != nullptr && order_.api->form_model_at != 0;
   headers.add_named("Content-Type", is_form ? ctx_.context.request().headers.get("Content-Type") : kJsonType);
-  KITH_CO_TRY(http::ClientRequest request,
-              make_provider_request(services_, provider, prepared.bridge.provider, prepared.path,
-                                    candidate.model, std::move(headers)));
+  Result<http::ClientRequest> made = make_provider_request(
+      services_, provider, prepared.bridge.provider, prepared.path, candidate.model, std::move(headers));
+  if (!made) co_return std::move(made).error();
+  http::ClientRequest& request = *made;
   const std::string& query = ctx_.context.request().target.query;
   if (is_native && prepared.bridge.provider == Dialect::messages && query == "beta=true" &&
       !request.url.target.has_query) {

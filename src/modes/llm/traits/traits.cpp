@@ -1,8 +1,8 @@
 #include "modes/llm/traits/traits.h"
 
 #include <algorithm>
-#include <map>
 
+#include "base/memo.h"
 #include "base/text.h"
 #include "modes/llm/traits/pattern.h"
 
@@ -38,26 +38,6 @@ std::string known_name(std::string bare) {
   return bare;
 }
 
-// For each built-in rule, whether it names the model. The rules have hundreds of patterns and never change,
-// so each thread remembers the result. It lasts until the next call.
-const std::vector<bool>& built_in_matches(std::string_view model) {
-  constexpr size_t kMaxRememberedBytes = 64 << 10;  // since callers choose the names
-  constexpr size_t kEntryBytes = 160;
-  thread_local std::map<std::string, std::vector<bool>, std::less<>> remembered;
-  thread_local size_t remembered_bytes = 0;
-  if (const auto found = remembered.find(model); found != remembered.end()) return found->second;
-  if (remembered_bytes > kMaxRememberedBytes) {
-    remembered.clear();
-    remembered_bytes = 0;
-  }
-  remembered_bytes += kEntryBytes + model.size();
-  const std::string known = known_name(bare_name(model));
-  std::vector<bool>& matches = remembered[std::string(model)];
-  matches.reserve(built_in_rules().size());
-  for (const Rule& rule : built_in_rules()) matches.push_back(matches_any(rule.models, {known}));
-  return matches;
-}
-
 void apply_rule(const Rule& rule, Traits& traits) {
   for (const Quirk quirk : rule.quirks) traits.quirks |= quirk;
   for (const Quirk quirk : rule.without) traits.quirks &= ~static_cast<uint32_t>(quirk);
@@ -71,6 +51,26 @@ void apply_rule(const Rule& rule, Traits& traits) {
     std::erase(traits.refused, field);
     traits.taken.push_back(field);
   }
+}
+
+// The built-in rules have hundreds of patterns and never change, so each thread remembers the result. Its key
+// has all that it depends on, and so nothing ever has to end it.
+Traits built_in_traits(std::string_view rule_numbers, std::string_view model) {
+  constexpr size_t kMaxRememberedBytes = 256 << 10;
+  thread_local Memo<Traits> remembered(kMaxRememberedBytes);
+  thread_local std::string key;
+  key.clear();
+  key += static_cast<char>(rule_numbers.size());
+  key.append(rule_numbers).append(model);
+  if (const Traits* known = remembered.find(key)) return *known;
+  const std::string name = known_name(bare_name(model));
+  Traits traits;
+  for (const char number : rule_numbers) {
+    const Rule& rule = built_in_rules()[static_cast<uint8_t>(number)];
+    if (matches_any(rule.models, {name})) apply_rule(rule, traits);
+  }
+  remembered.note(key, traits, (traits.refused.size() + traits.taken.size()) * sizeof(std::string_view));
+  return traits;
 }
 
 int rank_of(std::string_view effort) {
@@ -95,8 +95,11 @@ std::string_view Traits::nearest_effort(std::string_view wanted) const {
 }
 
 Table::Table(const Server& server, const std::vector<Rule>& operators_rules) {
-  for (const Rule& rule : built_in_rules())
-    if (matches_any(rule.providers, {server.type, server.host, server.dialect})) built_in_.push_back(&rule);
+  const std::vector<Rule>& rules = built_in_rules();
+  KITH_CHECK(rules.size() <= UINT8_MAX);
+  for (size_t i = 0; i < rules.size(); ++i)
+    if (matches_any(rules[i].providers, {server.type, server.host, server.dialect}))
+      built_in_ += static_cast<char>(i);
   for (const Rule& rule : operators_rules)
     if (matches_any(rule.providers, {server.name, server.type, server.host, server.dialect}))
       own_.push_back(rule);
@@ -111,11 +114,7 @@ std::string_view Table::like_of(std::string_view model) const {
 
 Traits Table::find(std::string_view model) const {
   const std::string_view like = like_of(model);
-  const std::vector<bool>& matches = built_in_matches(like.empty() ? model : like);
-  const Rule* const first = built_in_rules().data();
-  Traits traits;
-  for (const Rule* rule : built_in_)
-    if (matches[static_cast<size_t>(rule - first)]) apply_rule(*rule, traits);
+  Traits traits = built_in_traits(built_in_, like.empty() ? model : like);
   if (own_.empty()) return traits;
   const std::string bare = bare_name(model);
   for (const Rule& rule : own_)

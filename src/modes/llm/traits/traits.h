@@ -152,7 +152,7 @@ class Table {
   Billing billing;
 
  private:
-  std::vector<const Rule*> built_in_;
+  std::string built_in_;  // their places in built_in_rules(), a byte each
   std::vector<Rule> own_;
 };
 

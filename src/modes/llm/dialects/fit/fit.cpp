@@ -69,7 +69,10 @@ bool Fitting::limit_output(std::string_view key) {
       get(key, 0).count().value_or(kFewestTokens) < kFewestTokens)
     set(key, std::to_string(kFewestTokens));
   const uint64_t most = model().max_output_tokens;
-  if (most == 0 || get(key, 0).count().value_or(0) <= most) return false;
+  const std::string_view limit = most == 0 ? "" : raw(key);
+  // Plain digits need no index.
+  if (limit.empty() || parse_u64(limit).value_or(UINT64_MAX) <= most) return false;
+  if (get(key, 0).count().value_or(0) <= most) return false;
   set(key, std::to_string(most));
   return true;
 }
