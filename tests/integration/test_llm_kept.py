@@ -1,4 +1,4 @@
-"""A worker keeps parsed keys, prices and the budgets of a path, and each change still reaches the next call."""
+"""A worker keeps parsed keys, prices and budgets, and each change still reaches the next call."""
 
 from harness.admin import quoted
 from test_llm_spending import SpendingTest
