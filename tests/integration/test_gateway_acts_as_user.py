@@ -228,7 +228,10 @@ class AtOneNode(ActingTest):
     def test_who_may_have_no_agent_gets_no_tools_through_an_app(self):
         self.reload_with(self.node.config_file, "true }, allow: everyone", "true }, allow: { groups: [dev] }")
         self.assertEqual(self.statuses(self.person("dev").token), (200, 200))
-        self.assertEqual(self.statuses(self.person("interns").token), (200, 401))
+        token = self.person("interns").token
+        self.assertEqual(self.statuses(token), (200, 401))
+        refused = self.models(token).send("POST", "//mcp", {"jsonrpc": "2.0", "id": 1, "method": "tools/list"})
+        self.assertIn("no client for agents admits", refused.json()["error"]["message"])
 
     def test_it_opens_nothing_but_the_two_gateways(self):
         person, stranger = self.person("admin,dev"), self.node.browser()

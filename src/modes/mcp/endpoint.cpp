@@ -2,6 +2,7 @@
 
 #include <list>
 
+#include "base/credential_prefixes.h"
 #include "base/text.h"
 #include "gateway/answers.h"
 #include "gateway/tokens/possession.h"
@@ -160,7 +161,13 @@ class EndpointRequest {
                        {{"request_id", context_.request_id}, {"error", error.message()}});
     if (error.code() != Code::unauthenticated)
       return try_again("token not verified", "The token cannot be verified now. Try again in a moment.");
-    if (!error.is(identity::oidc::kInvalidProof)) return unauthorized(true);
+    if (!error.is(identity::oidc::kInvalidProof)) {
+      Rejection invalid = unauthorized(true);
+      // An application cannot log in again, so its developer needs the cause.
+      if (gateway::token_of_scheme(headers(), "Bearer ").starts_with(kAppTokenPrefix))
+        invalid.refused.message.append(" Cause: ").append(error.message());
+      return invalid;
+    }
     Rejection rejected = rejection("invalid token", 401, kAccessDenied, error.message());
     rejected.refused.challenge = R"(error="invalid_dpop_proof")";
     return rejected;
