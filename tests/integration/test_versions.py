@@ -138,6 +138,7 @@ class Applying(VersionsTest):
             self.assertNotIn(own, text)
         (self.folder / "again.yaml").write_text(text)
         self.assertIn("no differences", self.apply(str(self.folder / "again.yaml")).stdout)
+        self.assertIn("no differences\nvalid at", self.apply(str(self.folder / "again.yaml"), "--dry-run").stdout)
         done = self.apply(
             self.file("workers", lambda config: config.update(workers=7, node={"zone": "z"})), "--dry-run"
         )

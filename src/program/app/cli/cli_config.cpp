@@ -78,9 +78,12 @@ int NodeCommands::change_config(const std::string& path, json::object change, bo
     return kFailed;
   }
   const bool is_applied = is_true(body, "applied");
+  // Scripts that look for drift compare what is printed for a file without differences.
+  const std::string access =
+      array_at(body, "differences").empty() ? "" : access_changes_text(object_at(body, "access"));
   if (!print_json(body))
-    shell_.out << differences_text(body) << access_changes_text(object_at(body, "access")) << "valid at "
-               << joined(texts_at(body, "checked_by", 120)) << '\n'
+    shell_.out << differences_text(body) << access << "valid at " << joined(texts_at(body, "checked_by", 120))
+               << '\n'
                << "version " << cell(body, "version") << (is_applied ? " is current\n" : " stays current\n");
   for (const json::value& warning : array_at(body, "warnings"))
     if (warning.is_string()) shell_.err << prefixed_lines("warning: ", warning.get_string());
