@@ -157,7 +157,8 @@ runtime::Task<ControlReply> show_personal_spending(Metering& meter, ControlReque
 ControlReply nothing_counted_for(const std::string& user) {
   return control_failure(
       404, "nothing is counted for " + printable(user) +
-               ": they have spent nothing in this period, or that is not their exact CONNECTOR:SUBJECT");
+               ": they have spent nothing in this period, or that is not their exact CONNECTOR:SUBJECT, "
+               "which `kith users show NAME` prints");
 }
 
 runtime::Task<ControlReply> show_personal_budgets(Metering& meter, ControlRequest request) {
@@ -224,7 +225,7 @@ runtime::Task<ControlReply> set_own_amount(Metering& meter, ControlRequest reque
   if (counts.empty())
     reply.body["warnings"].emplace_array().emplace_back(
         "nothing is counted for this name yet: the amount holds only for an exact CONNECTOR:SUBJECT whose "
-        "terms have a budget");
+        "terms have a budget. `kith users show NAME` prints the subject");
   co_return reply;
 }
 
