@@ -85,6 +85,7 @@ class Configurations:
                 ("matches", "email", "(?i)[A-C].*"),
                 (choice(["equals", "notEquals"]), "sub", choice(["ann", "bob", "eve"])),
                 (choice(["atLeast", "lessThan"]), "floor", "3"),
+                *[("equals", "client_id", "app:beside")] * (source == "token"),
             ]
         )
         return {operator: [f"{{{{ {source}.{claim} }}}}", value]}
@@ -130,6 +131,8 @@ class Configurations:
 
     def app(self, name):
         kind = {"type": "forwardAuth"} if name == "beside" else {"type": "proxy", "upstream": self.upstream}
+        if name == "beside" and self.chance(0.8):
+            kind["actsAsUser"] = {"models": self.some_models(), **({"mcpServers": ["git"]} if self.chance(0.8) else {})}
         if self.chance(0.35):
             return {"name": name, "host": f"{name}.test", **kind, **self.short_form()}
         locations = self.some(LOCATIONS, 1, 3) + ["/"] * self.chance(0.8)
@@ -165,15 +168,18 @@ class Configurations:
             inbound["opa"] = rego(name, self.random.choice(REGO))
         return mcp.proxy_app(name, self.tool_server, inbound, toolNamespace={"name": f"{name}_"})
 
+    def some_models(self):
+        return self.some([*(f"east/{model}" for model in MODELS), "east/gpt-4*", "gpt-5"])
+
     def models(self, _):
         def terms():
             entry = {"authorization": self.authorization(list(PEOPLE))}
             if self.chance(0.7):
-                entry["models"] = self.some([*(f"east/{model}" for model in MODELS), "east/gpt-4*", "gpt-5"])
+                entry["models"] = self.some_models()
             return {**entry, "userPath": TEAM} if self.chance(0.3) else entry
 
         listed = {"terms": [terms() for _ in range(self.random.randint(1, 3))]} if self.chance(0.85) else {}
-        return {"selfService": {"enabled": self.chance(0.95), "maxKeys": 50, **listed}}
+        return {"selfService": {"enabled": self.chance(0.75), "maxKeys": 50, **listed}}
 
     def admin(self):
         roles = {role: self.some(GROUPS, 1, 1) for role in ("admin", "operator", "viewer")}

@@ -1,8 +1,9 @@
 """A node that runs random configurations, and visitors who find out by real requests what they can use."""
 
+import itertools
 import json
 
-from access_configurations import MODELS, PEOPLE, TEAM, TOOLS, Configurations
+from access_configurations import LOCATIONS, MODELS, PEOPLE, TEAM, TOOLS, Configurations
 from harness import mcp, oidc
 from harness.admin import API, MASTER_KEY, Api, quoted
 from harness.cluster import PASSWORD, password_hash
@@ -106,6 +107,7 @@ class Visitor:
         # A person who cannot log in has nothing in their own name, not even what is open to anonymous callers.
         self.is_admitted = not connector or self.log_in(connector, name)
         self.key, self.token = self.make_key(), self.agent_token()
+        self.app_tokens = self.find_app_token()
 
     def log_in(self, connector, name):
         if connector == "staff":
@@ -130,6 +132,13 @@ class Visitor:
         tokens = code and party.redeem(code)
         return tokens.json()["access_token"] if tokens and passed(tokens, 400, 403) else None
 
+    def find_app_token(self):
+        """A list with the token that the app beside gets at any of its paths, if it gets one."""
+        for method, location in itertools.product(("GET", "POST", "DELETE", "OTHER"), ("/", *LOCATIONS)):
+            if token := self.open_app("beside", f"{method} {location}").header("X-Kith-Token"):
+                return [token]
+        return []
+
     def outcome(self, column):
         """allow, deny, or mixed if the column's requests fare differently. The first outcome is remembered."""
         if column not in self.seen:
@@ -139,13 +148,16 @@ class Visitor:
         return self.seen[column]
 
     def try_app(self, name, part):
+        return [passed(self.open_app(name, part), 401, 403, 404)]
+
+    def open_app(self, name, part):
         method, _, path = part.replace(r"~ \.css$", "/a.css").rpartition(" ")
         method = {"": "GET", "OTHER": "PATCH"}.get(method, method)
         headers = {"Accept": "application/json", "Host": f"{name}.test"}
         if name == "beside":
             headers |= {"X-Forwarded-Host": headers["Host"], "X-Forwarded-Uri": path, "X-Forwarded-Method": method}
             method, path = "GET", "/.kith/auth"
-        return [passed(self.browser.request(method, path, headers=headers), 401, 403, 404)]
+        return self.browser.request(method, path, headers=headers)
 
     def try_client(self, name, _):
         return [bool(self.code(oidc.RelyingParty(self.scene.provider, name)))]
@@ -153,18 +165,19 @@ class Visitor:
     def try_model(self, _, part):
         # A pattern stands for the models that no name or narrower pattern covers.
         body = chat_body(part.replace("*", "unlisted"), max_tokens=20)
-        return [passed(Api(self.scene.api.port, self.key).send("POST", CHAT, body), 401, 403, 404)]
+        replies = (Api(self.scene.api.port, key).send("POST", CHAT, body) for key in (self.key, *self.app_tokens))
+        return [any(passed(reply, 401, 403, 404) for reply in replies)]
 
     def try_tool(self, name, part):
-        agent = mcp.Client([self.scene.node], self.token, MODERN)
+        agents = [mcp.Client([self.scene.node], token, MODERN) for token in (self.token, *self.app_tokens)]
 
-        def is_called(amount):
+        def is_called(agent, amount):
             reply = agent.send("tools/call", name=f"{name}_{part.replace('*', 'other')}", arguments={"amount": amount})
             if reply.status not in (200, 400, 401, 403):
                 raise AssertionError(f"neither allowed nor denied: {reply.status} {reply.text}")
             return reply.status == 200 and '"called"' in json.dumps(reply.last())
 
-        return [is_called(1), is_called(1000)]
+        return [any(is_called(agent, amount) for agent in agents) for amount in (1, 1000)]
 
     def try_role(self, name, team):
         if not team:

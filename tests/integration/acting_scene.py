@@ -25,12 +25,13 @@ class ActingTest(ProcessTest):
     """Each test takes users that no other has."""
 
     node_count = 1
+    provider_class = ModelProvider
 
     @classmethod
     def setUpClass(cls):
         run = cls.run_ = process.Run().__enter__()
         cls.addClassCleanup(run.close)
-        peers = [kind(run.ports.next()) for kind in (Upstream, ModelProvider, McpServer, AccountServer)]
+        peers = [kind(run.ports.next()) for kind in (Upstream, cls.provider_class, McpServer, AccountServer)]
         cls.upstream, cls.provider, cls.ledger, cls.notes = peers
         for peer in peers:
             cls.addClassCleanup(peer.close)

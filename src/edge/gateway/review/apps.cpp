@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "gateway/review/acting.h"
 #include "gateway/review/foresight.h"
 
 namespace kith::gateway::review {
@@ -130,6 +131,20 @@ bool is_request(std::string_view part) {
   const std::string_view method = part.substr(0, start);
   return (method.empty() || (method.ends_with(' ') && is_word_with(trim(method), "-"))) &&
          http::parse_target(part.substr(start)).has_value();
+}
+
+std::function<Answer(const Login&)> judge_of_guarded_paths(const Routes& routes, const App& app) {
+  std::vector<Deciders> guarded;
+  for (const std::string& part : parts_of(routes, app))
+    if (Deciders one = deciders_of(routes, app, part);
+        !std::ranges::all_of(one.policies, &PolicyConfig::allow_unauthenticated))
+      guarded.push_back(std::move(one));
+  return [&app, guarded = std::move(guarded)](const Login& login) {
+    Answer best;
+    if (login.user() == nullptr) return best;
+    for (const Deciders& one : guarded) best = either(std::move(best), judge_part(app, one, login));
+    return best;
+  };
 }
 
 std::vector<Resource> resources_of(const Routes& routes) {

@@ -41,43 +41,62 @@ runtime::Task<Result<std::shared_ptr<const Caller>>> AppCallers::authenticate(
   co_return through_app(std::move(caller), acting.token.app);
 }
 
-// The terms of personal keys decide, and then the policies for bearer tokens. Where neither speaks of these
-// users, the app's list is the operator's only word.
 Result<Caller> AppCallers::caller_of_user(const gateway::RequestContext& context,
                                           const identity::Identity& who) const {
-  const SelfServiceConfig& service = config_.self_service;
-  const gateway::AccountPage* page = gateway::find_account_page(context.routes.config);
-  Error refusal(Code::denied, "No rule gives you access to models.", Side::client);
+  const ActingRules rules{config_, rows_, context.routes, *context.app};
+  return rules.caller_of(who, context.request(), context.now);
+}
+
+bool ActingRules::has_account_page(const identity::Identity& who) const {
+  const gateway::AccountPage* page = gateway::find_account_page(routes.config);
+  return page != nullptr && page->serves_users_of(who.connector);
+}
+
+bool ActingRules::has_terms(const identity::Identity& who) const {
   const auto logs_user_in = [&](const gateway::AppConfig& app) {
-    return app.name == service.login_app && gateway::client_admits(app, who);
+    return app.name == config.self_service.login_app && gateway::client_admits(app, who);
   };
-  const bool has_terms = service.enabled && ((page != nullptr && page->serves_users_of(who.connector)) ||
-                                             std::ranges::any_of(context.routes.config.apps, logs_user_in));
-  if (has_terms) {
-    Result<Person> person = person_of(service, who, rows_, context.now);
+  return config.self_service.enabled &&
+         (has_account_page(who) || std::ranges::any_of(routes.config.apps, logs_user_in));
+}
+
+bool ActingRules::has_policies(const identity::Identity& who) const {
+  return std::ranges::any_of(llm.config.policies, [&who](const gateway::PolicyConfig& policy) {
+    return std::ranges::count(policy.idps, who.connector) > 0;
+  });
+}
+
+bool ActingRules::has_any_rules() const { return config.self_service.enabled || !llm.config.policies.empty(); }
+
+// The terms of personal keys decide, and then the policies for bearer tokens. Where there are neither, the
+// app's list is the operator's only word.
+Result<Caller> ActingRules::caller_of(const identity::Identity& who, const http::RequestHead& request,
+                                      WallTime now) const {
+  const SelfServiceConfig& service = config.self_service;
+  Error refusal(Code::denied, "No rule gives you access to models (llm.selfService, llm.policies).", Side::client);
+  const bool is_under_terms = has_terms(who);
+  if (is_under_terms) {
+    Result<Person> person = person_of(service, who, rows, now);
     if (person) return std::move(person->caller);
     refusal = person.error();
   }
   const gateway::Identities alone(1, who);
-  const gateway::Claims claims(alone, nullptr, context.now);
-  const bool has_policies =
-      std::ranges::any_of(context.app->config.policies, [&who](const gateway::PolicyConfig& policy) {
-        return std::ranges::count(policy.idps, who.connector) > 0;
-      });
-  if (!has_policies && service.enabled) return refusal;
-  if (has_policies &&
-      gateway::judge_request(*context.app, context.request(), claims).decision != gateway::Decision::allow)
+  const gateway::Claims claims(alone, nullptr, now);
+  if (has_policies(who) ? gateway::judge_request(llm, request, claims).decision != gateway::Decision::allow
+                        : has_any_rules())
     return refusal;
-  KITH_TRY(Caller caller, caller_of_claims(config_, who, claims));
-  if (has_terms) caller.budget = budget_by_terms(service, who, caller, rows_, context.now);
+  KITH_TRY(Caller caller, caller_of_claims(config, who, claims));
+  if (is_under_terms) caller.budget = budget_by_terms(service, who, caller, rows, now);
   return caller;
 }
+
+std::string path_of_app(std::string_view app) { return "/apps/" + http::encode_component(app); }
 
 std::shared_ptr<const Caller> through_app(Caller caller, std::string_view app) {
   caller.method = "app";
   caller.app = app;
   caller.tags.push_back(std::string(kAppTagPrefix).append(app));
-  caller.app_path = "/apps/" + http::encode_component(app);
+  caller.app_path = path_of_app(app);
   return std::make_shared<const Caller>(std::move(caller));
 }
 

@@ -10,6 +10,25 @@ namespace kith::modes::llm {
 // "" when the request has none.
 std::string_view app_token_in(const http::Headers& headers);
 
+// Of its budgets.
+std::string path_of_app(std::string_view app);
+
+// What a user may do through any app. A view, which the table of access asks too.
+struct ActingRules {
+  const LlmConfig& config;
+  const state::Rows* rows;  // may be null
+  const gateway::Routes& routes;
+  const gateway::App& llm;
+
+  bool has_account_page(const identity::Identity& who) const;
+  bool has_terms(const identity::Identity& who) const;
+  bool has_policies(const identity::Identity& who) const;
+  bool has_any_rules() const;  // for anybody
+  // Fails with denied.
+  Result<Caller> caller_of(const identity::Identity& who, const http::RequestHead& request,
+                           WallTime now) const;
+};
+
 // The user's caller, with the app's name and the path of its budgets.
 std::shared_ptr<const Caller> through_app(Caller caller, std::string_view app);
 

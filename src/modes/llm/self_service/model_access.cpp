@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
-#include "gateway/review/foresight.h"
+#include "gateway/config.h"
+#include "gateway/review/acting.h"
 #include "gateway/user_apps.h"
+#include "modes/llm/personal/app_callers.h"
 #include "modes/llm/personal/person.h"
 #include "modes/llm/routing/plan.h"
 #include "modes/llm/serving/endpoints.h"
@@ -12,6 +14,12 @@ namespace kith::modes::llm {
 namespace {
 
 namespace review = gateway::review;
+
+review::Answer foresee_plan(const Planner& planner, const std::string& model) {
+  Plan plan;
+  if (!planner.make({.model = model, .takes_fallback_rules = false}, plan)) return review::allowed();
+  return plan.newcomers.empty() ? review::Answer() : review::unknown("a provider has yet to list its models");
+}
 
 struct ModelJudge {
   const NodeServices& node;
@@ -63,24 +71,89 @@ struct ModelJudge {
     const Result<Person> person = person_of(service(), *login.user(), node.rows, WallTime());
     if (!person) return answers;
     const Planner planner(*node.config, *catalog, &person->caller, person->caller.user_path);
-    for (size_t i = 0; i < models.size(); ++i) {
-      Plan plan;
-      const bool is_refused =
-          planner.make({.model = models[i], .takes_fallback_rules = false}, plan).has_value();
-      if (!is_refused) answers[i] = credential;
-      if (is_refused && !plan.newcomers.empty())
-        answers[i] = review::unknown("a provider has yet to list its models");
+    for (size_t i = 0; i < models.size(); ++i)
+      answers[i] = either(both(foresee_plan(planner, models[i]), credential), answers[i]);
+    return answers;
+  }
+};
+
+// Adds what the apps give to what users can call by themselves.
+struct JudgeWithApps {
+  ModelJudge own;
+  ActingRules rules;
+  std::vector<review::ActingWay> ways;
+
+  // Whether ActingRules::caller_of() reads something that only a real call has.
+  std::optional<review::Answer> doubt_about_caller(const review::Foresight& foresight) const {
+    const identity::Identity& who = *foresight.login.user();
+    const SelfServiceConfig& service = own.service();
+    if (service.enabled && !rules.has_account_page(who)) {
+      for (const gateway::AppConfig& client : rules.routes.config.apps) {
+        if (client.name != service.login_app) continue;
+        if (auto doubt = doubt_about_client(foresight, client)) return doubt;
+      }
     }
+    if (rules.has_terms(who)) {
+      if (auto doubt = own.doubt_about_terms(foresight.login)) return doubt;
+      if (person_of(service, who, rules.rows, WallTime())) return std::nullopt;
+    }
+    if (rules.has_policies(who)) {
+      for (const gateway::PolicyConfig& policy : rules.llm.config.policies) {
+        if (!policy.methods.empty() || !covers_all_routes(policy.location, rules.config.base_path))
+          return review::unknown("it depends on the call");
+        if (auto doubt = doubt_about_verdict(foresight, policy)) return doubt;
+      }
+    } else if (rules.has_any_rules()) {
+      return std::nullopt;
+    }
+    if (auto doubt = foresight.doubt_about(rules.config.token_user_path)) return doubt;
+    return foresight.doubt_about(rules.config.token_tenant);
+  }
+
+  Result<Caller> caller_of(const identity::Identity& who) const {
+    const std::string& base = rules.config.base_path;
+    const std::string path = base.substr(0, base.find_last_not_of('/') + 1) + "/v1/chat/completions";
+    http::RequestHead request;
+    request.method = "POST";
+    KITH_TRY(request.target, http::parse_target(path));
+    return rules.caller_of(who, request, WallTime());
+  }
+
+  void add_way(const review::ActingWay& way, const Strings& models, const review::Login& login,
+               std::vector<review::Answer>& answers) const {
+    const review::Answer token = way.gets_token(login);
+    if (token.outcome == review::Outcome::deny) return;
+    const std::optional<review::Answer> doubt = doubt_about_caller(way.foresight(login));
+    const Result<Caller> user = doubt ? Result<Caller>(Caller()) : caller_of(*login.user());
+    if (!user) return;
+    Caller narrowed = *user;
+    narrowed.models_of_app = way.list.models;
+    const std::string path = doubt ? "/" : user->user_path;
+    const Planner without_list(rules.config, *own.catalog, &*user, path);
+    const Planner with_list(rules.config, *own.catalog, &narrowed, path);
+    for (size_t i = 0; i < models.size(); ++i) {
+      if (answers[i].outcome == review::Outcome::allow) continue;
+      review::Answer answer = foresee_plan(with_list, models[i]);
+      // Whoever the caller turns out to be, what the list alone refuses stays refused.
+      if (doubt && (answer.outcome != review::Outcome::deny ||
+                    foresee_plan(without_list, models[i]).outcome == review::Outcome::deny))
+        answer = *doubt;
+      answers[i] = either(answers[i], way.noted(both(token, answer)));
+    }
+  }
+
+  std::vector<review::Answer> judge(const Strings& models, const review::Login& login) const {
+    std::vector<review::Answer> answers = own.judge(models, login);
+    for (const review::ActingWay& way : ways) add_way(way, models, login, answers);
     return answers;
   }
 };
 
 // A call may name a model that its provider does not list, and patterns stand for those.
-std::set<std::string> named_models(const LlmConfig& config, const Catalog& catalog) {
+std::set<std::string> named_models(const LlmConfig& config, const Catalog& catalog, std::set<Strings> lists) {
   const NameSet listed = all_model_names(catalog, config);
   std::set<std::string> names(listed.begin(), listed.end());
   Strings patterns(1, "*");
-  std::set<Strings> lists;
   for (const KeyTerms& terms : config.self_service.terms) lists.insert(terms.models.value_or(Strings()));
   for (const auto& [team, models] : *catalog.team_models.items) lists.insert(models);
   for (const Strings& list : lists) {
@@ -105,13 +178,22 @@ void ModelAccess::add_resources(const gateway::Routes& routes, const gateway::Ap
   ModelJudge judge{node_, app, node_.catalogs.current(), gateway::find_account_page(routes.config)};
   for (const gateway::App& other : routes.apps)
     if (other.mode->token_issuer() != nullptr) judge.issuer = other.mode->access_source();
-  const auto judge_of = [judge](const Strings& models) -> review::Judge {
-    return std::bind_front(&ModelJudge::judge, judge, models);
+  JudgeWithApps whole{judge, {*node_.config, node_.rows, routes, app}, {}};
+  Strings depends_on(1, judge.service().login_app);
+  std::set<Strings> lists_of_apps;
+  for (const review::ActingWay& way : review::acting_ways(routes)) {
+    if (way.list.models.empty()) continue;
+    whole.ways.push_back(way);
+    depends_on.push_back(way.app.config.name);
+    lists_of_apps.insert(way.list.models);
+  }
+  const auto judge_of = [whole](const Strings& models) -> review::Judge {
+    return std::bind_front(&JudgeWithApps::judge, whole, models);
   };
   out.push_back({.kind = review::Kind::model,
                  .name = std::string(LlmConfig::kType),
-                 .parts = named_models(*node_.config, *judge.catalog),
-                 .depends_on = Strings(1, judge.service().login_app),
+                 .parts = named_models(*node_.config, *judge.catalog, std::move(lists_of_apps)),
+                 .depends_on = std::move(depends_on),
                  .judge_of = judge_of,
                  .user_path = std::bind_front(&ModelJudge::user_path, judge)});
 }

@@ -2,7 +2,10 @@
 
 #include <algorithm>
 
-#include "gateway/review/foresight.h"
+#include "gateway/acting/admission.h"
+#include "gateway/config.h"
+#include "gateway/review/acting.h"
+#include "modes/mcp/access/acting_apps.h"
 #include "modes/mcp/access/authorization_server.h"
 
 namespace kith::modes::mcp {
@@ -14,12 +17,18 @@ namespace review = gateway::review;
 // of the last few logins are kept.
 class EndpointTokens {
  public:
-  EndpointTokens(const gateway::Routes& routes, const Provider& endpoint) : endpoint_(endpoint) {
+  EndpointTokens(const gateway::Routes& routes, const Provider& endpoint)
+      : routes_(routes), endpoint_(endpoint) {
     for (const AuthorizationServerConfig& server : endpoint.config.servers) {
       const auto own = std::ranges::find_if(routes.apps, [&server](const gateway::App& app) {
         const gateway::TokenIssuer* issuer = app.mode->token_issuer();
         return issuer != nullptr && issuer->serves_metadata_at(server.well_known_url);
       });
+      has_subjects_ |= !server.subjects.empty();
+      if (own != routes.apps.end()) {
+        own_issuer_ = own->mode->token_issuer()->issuer();
+        std::ranges::move(accepted_audiences(server), std::back_inserter(own_audiences_));
+      }
       if (own == routes.apps.end() || !server.subjects.empty()) {
         takes_other_tokens_ = true;
         continue;
@@ -46,8 +55,37 @@ class EndpointTokens {
     return tokens;
   }
 
+  review::Token through(const review::ActingWay& way, const review::Login& login) const {
+    review::Token token{.is_issued = way.gets_token(login)};
+    if (!endpoint_.config.oauth_enabled || token.is_issued.outcome == review::Outcome::deny) return {};
+    token.is_issued = both(token.is_issued, admits_acting_user(way.foresight(login)));
+    gateway::ActingUser acting{{}, &way.app, &way.list, login.identities};
+    acting.token.app = way.app.config.name;
+    gateway::IssuedToken issued = as_issued_token(std::move(acting), own_issuer_);
+    token.claims = std::move(issued.claims);
+    token.claims.insert(issued.user_claims.begin(), issued.user_claims.end());
+    token.knows = [this, &login](std::string_view claim) {
+      // A record has the subject that Kith goes by, which need not be the provider's own.
+      if (claim == "sub") return own_issuer_.empty() ? !login.known : login.knows("iss");
+      return claim == "client_id" || login.knows(claim);
+    };
+    return token;
+  }
+
  private:
   static constexpr size_t kMaxKept = 16;
+
+  // Which entry of servers[] is a user's may take a provider's metadata to tell.
+  review::Answer admits_acting_user(const review::Foresight& foresight) const {
+    if (has_subjects_) return review::unknown("it depends on the subjects of the user's issuer");
+    for (const gateway::AppConfig& client : routes_.config.apps) {
+      if (std::ranges::count(clients_, client.name) == 0) continue;
+      if (auto doubt = doubt_about_client(foresight, client)) return *std::move(doubt);
+    }
+    if (!gateway::do_clients_refuse(routes_.config, own_audiences_, *foresight.login.user()))
+      return review::allowed();
+    return takes_other_tokens_ ? review::unknown("it depends on the user's issuer") : review::Answer();
+  }
 
   review::Token other_token() const {
     review::Token token{.is_issued = review::unknown("it depends on the token of another issuer"),
@@ -57,10 +95,12 @@ class EndpointTokens {
     return token;
   }
 
+  const gateway::Routes& routes_;
   const Provider& endpoint_;
   const gateway::AccessSource* issuer_ = nullptr;
-  Strings clients_;
-  bool takes_other_tokens_ = false;
+  std::string own_issuer_;
+  Strings clients_, own_audiences_;
+  bool takes_other_tokens_ = false, has_subjects_ = false;
   std::map<const review::Login*, std::vector<review::Token>> kept_;
 };
 using AllTokens = std::vector<std::shared_ptr<EndpointTokens>>;
@@ -97,7 +137,23 @@ review::Answer foresee_call(const OfferedTool& tool, const review::Token& token)
   return review::allowed(at_worst.approval ? "some calls need an approval" : "");
 }
 
-review::Judge judge_of_tools(const AllTokens& endpoints, const std::string& tag, const Strings& parts) {
+// The tools are in the order of their endpoints.
+void add_tools_through(const review::ActingWay& way, const std::vector<OfferedTool>& tools,
+                       const review::Login& login, std::vector<review::Answer>& answers) {
+  const EndpointTokens* endpoint = nullptr;
+  review::Token token;
+  for (const OfferedTool& tool : tools) {
+    review::Answer& best = answers[tool.part];
+    if (best.outcome == review::Outcome::allow) continue;
+    if (std::exchange(endpoint, tool.tokens.get()) != tool.tokens.get())
+      token = endpoint->through(way, login);
+    if (token.is_issued.outcome != review::Outcome::deny)
+      best = either(best, way.noted(both(token.is_issued, foresee_call(tool, token))));
+  }
+}
+
+review::Judge judge_of_tools(const AllTokens& endpoints, const std::vector<review::ActingWay>& ways,
+                             const std::string& tag, const Strings& parts) {
   std::vector<OfferedTool> tools;
   for (const std::shared_ptr<EndpointTokens>& tokens : endpoints) {
     const App* app = tokens->endpoint().find_by_tag(tag);
@@ -111,11 +167,12 @@ review::Judge judge_of_tools(const AllTokens& endpoints, const std::string& tag,
       tools.push_back({i, tokens, *app, {.name = parts[i]}, !is_offered});
     }
   }
-  return [tools = std::move(tools), count = parts.size()](const review::Login& login) {
+  return [tools = std::move(tools), ways, count = parts.size()](const review::Login& login) {
     std::vector<review::Answer> answers(count);
     for (const OfferedTool& tool : tools)
       for (const review::Token& token : tool.tokens->of(login))
         answers[tool.part] = either(answers[tool.part], both(token.is_issued, foresee_call(tool, token)));
+    for (const review::ActingWay& way : ways) add_tools_through(way, tools, login, answers);
     return answers;
   };
 }
@@ -148,12 +205,20 @@ void ToolAccess::add_resources(const gateway::Routes& routes, const gateway::App
     endpoints.push_back(std::make_shared<EndpointTokens>(routes, *one));
   Strings depends_on(1, std::string(app.config.mode->type()));
   for (const auto& one : endpoints) std::ranges::copy(one->clients(), std::back_inserter(depends_on));
-  for (const App& server : whole_.apps)
+  const std::vector<review::ActingWay> all_ways = review::acting_ways(routes);
+  for (const App& server : whole_.apps) {
+    std::vector<review::ActingWay> ways;
+    for (const review::ActingWay& way : all_ways)
+      if (std::ranges::count(way.list.servers, server.name) > 0 &&
+          !server.settings.outbound.passes_token_on())
+        ways.push_back(way);
     out.push_back({.kind = review::Kind::tool,
                    .name = server.name,
                    .parts = named_tools(whole_, server),
                    .depends_on = depends_on,
-                   .judge_of = std::bind_front(judge_of_tools, endpoints, server.tag)});
+                   .judge_of = std::bind_front(judge_of_tools, endpoints, ways, server.tag)});
+    for (const review::ActingWay& way : ways) out.back().depends_on.push_back(way.app.config.name);
+  }
 }
 
 }  // namespace kith::modes::mcp

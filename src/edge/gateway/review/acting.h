@@ -1,0 +1,28 @@
+// An app with actsAsUser is a further way to models and tools, also for users who have no key or agent.
+#pragma once
+
+#include "gateway/acting/config.h"
+#include "gateway/review/foresight.h"
+
+namespace kith::gateway::review {
+
+struct ActingWay {
+  const App& app;
+  const ActsAsUser& list;
+  std::function<Answer(const Login& login)> gets_token;
+
+  // The session behind the token has the attributes that the app has loaded.
+  Foresight foresight(const Login& login) const;
+  Answer noted(Answer answer) const;  // with the app's name
+};
+// The routes outlive the results of these two.
+std::vector<ActingWay> acting_ways(const Routes& routes);
+// Whether a user can open some path of the app that is not public.
+std::function<Answer(const Login&)> judge_of_guarded_paths(const Routes& routes, const App& app);
+
+// An unknown answer if a real session may get another verdict than the login: of judge_by() without hooks,
+// and of client_admits().
+std::optional<Answer> doubt_about_verdict(const Foresight& foresight, const PolicyConfig& policy);
+std::optional<Answer> doubt_about_client(const Foresight& foresight, const AppConfig& client);
+
+}  // namespace kith::gateway::review
