@@ -128,6 +128,14 @@ class Company(SharedClusterTest):
         self.assertEqual((merge["access"], merge["note"]), ("allow", "with an approval"))
         self.assertEqual(by_user(self.api.get("/access?name=wiki&part=DELETE%20/any/page")["rows"]), {"ann": "allow"})
 
+    def test_a_tool_is_also_found_by_the_name_that_clients_see(self):
+        def asked(part):
+            return [row["part"] for row in self.api.get(f"/access?name=github&part={part}&user=bob")["rows"]]
+
+        self.assertEqual(asked("github_delete_repo"), [])
+        self.assertEqual(asked("github_merge"), ["merge"])
+        self.assertEqual(asked("github_status"), ["github_status", "status"])
+
     def test_an_own_user_counts_before_the_first_login_and_until_disabled(self):
         self.assertEqual(kith(self.node, "users", "invite", "una", "--groups", "staff").returncode, 0)
         self.assertEqual(self.who("github", "*"), STAFF | {"una": "allow"})

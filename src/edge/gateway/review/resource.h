@@ -53,6 +53,8 @@ struct Resource {
   // The parts may be any, such as those of another configuration.
   std::function<Judge(const Names& parts)> judge_of{};
   std::function<std::string(const Login& login)> user_path{};  // if it places users in teams; "": nowhere
+  // If clients know parts by other names: the part that has this one, or "".
+  std::function<std::string(std::string_view shown)> part_shown_as{};
 };
 // Has one part, without a name.
 Resource client_resource(std::string name, std::function<Answer(const Login&)> judge);

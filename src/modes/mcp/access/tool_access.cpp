@@ -216,7 +216,8 @@ void ToolAccess::add_resources(const gateway::Routes& routes, const gateway::App
                    .name = server.name,
                    .parts = named_tools(whole_, server),
                    .depends_on = depends_on,
-                   .judge_of = std::bind_front(judge_of_tools, endpoints, ways, server.tag)});
+                   .judge_of = std::bind_front(judge_of_tools, endpoints, ways, server.tag),
+                   .part_shown_as = std::bind_front(&App::own_name, &server, Target::Kind::tool)});
     for (const review::ActingWay& way : ways) out.back().depends_on.push_back(way.app.config.name);
   }
 }

@@ -59,6 +59,15 @@ std::vector<review::Resource> resources_for(const AccessRules& rules, const std:
   return resources;
 }
 
+// People also ask by the name that their client shows. A server's own names may begin with its prefix too, so
+// both readings are answered unless the configuration knows one.
+review::Names parts_meant_by(const review::Resource& resource, const std::string& asked) {
+  const std::string other = resource.part_shown_as ? resource.part_shown_as(asked) : "";
+  if (other.empty() || other == asked || resource.parts.contains(asked)) return {asked};
+  if (resource.parts.contains(other)) return {other};
+  return {asked, other};
+}
+
 }  // namespace
 
 Result<std::unique_ptr<AccessTable>> AccessTable::open(const PeopleSources& sources, AccessRules rules,
@@ -79,7 +88,7 @@ Result<std::unique_ptr<AccessTable>> AccessTable::open(const PeopleSources& sour
       if (one.kind == review::Kind::app && !one.parts.contains(question.part) &&
           !review::is_request(question.part))
         return Error(Code::invalid, "the part of an app is a path such as /admin, or a method and a path");
-      parts.assign(1, question.part);
+      parts = parts_meant_by(one, question.part);
     }
     table->columns_.push_back({one.kind, one.name, parts, one.judge_of(parts)});
   }
