@@ -1,5 +1,8 @@
 #include "app/cli/cli_start.h"
 
+#include <pwd.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <array>
 #include <filesystem>
@@ -79,10 +82,20 @@ std::vector<std::string> stray_provider_variables(const Shell& shell, const Sour
   return names;
 }
 
+// The packages make their users, but the bare program comes without them.
+bool would_stay_root(const platform::Daemon::Options& options) {
+  return !options.user.empty() && ::geteuid() == 0 && ::getpwnam(options.user.c_str()) == nullptr;
+}
+
+std::string command_to_add_user(const std::string& user) {
+  return "useradd --system --user-group --home-dir /var/lib/" + user + " " + user;
+}
+
 class NodeStarter {
  public:
   // The source names its file.
-  NodeStarter(Shell& shell, SourceOptions source) : shell_(shell), source_(std::move(source)) {}
+  NodeStarter(Shell& shell, SourceOptions source, std::function<Result<void>()> prepare)
+      : shell_(shell), source_(std::move(source)), prepare_(std::move(prepare)) {}
 
   Result<void> run() {
     KITH_TRY_VOID(check_may_set_up(file_));
@@ -94,7 +107,7 @@ class NodeStarter {
     if (socket_.empty())
       return Error(Code::not_found,
                    loaded.problems.empty() ? "no configuration" : loaded.problems[0].message);
-    if (!health().empty()) return attend_to_running_node();
+    if (!health().empty() && stays_running(loaded.config.state_path)) return attend_to_running_node();
     return is_run_by_systemd(shell_, file_) ? start_units() : start_in_background();
   }
 
@@ -105,12 +118,24 @@ class NodeStarter {
     return answer ? std::string(find_string(answer->body, "status")) : "";
   }
 
-  bool has_started() const {
-    const std::string status = health();
+  static bool is_past_start(const std::string& status) {
     return !status.empty() && status != "starting" && status != "syncing";
   }
+  bool has_started() const { return is_past_start(health()); }
 
-  Result<void> check_serves() const {
+  // Waits while the node starts or drains. One that drains may be leaving, or only restarting.
+  bool stays_running(const std::string& state_path) const {
+    bool has_ended = false;
+    comes_true_in_time([&] {
+      const std::string status = health();
+      has_ended = status.empty() && !is_state_in_use(state_path);
+      return has_ended || (is_past_start(status) && status != "draining");
+    });
+    return !has_ended;
+  }
+
+  Result<void> finish_start() const {
+    if (prepare_ && has_started()) KITH_TRY_VOID(prepare_());
     if (const std::string status = health(); status == "up" || status == "standby") return {};
     return Error(Code::unavailable, "the node does not serve yet: `kith status" + option_ + "` says why");
   }
@@ -125,14 +150,14 @@ class NodeStarter {
 
   Result<void> attend_to_running_node() {
     shell_.out << "Kith runs already. `kith restart" << option_ << "` restarts it.\n";
-    if (bridge_file().empty()) return {};
+    if (bridge_file().empty()) return finish_start();
     if (is_run_by_systemd(shell_, file_)) {
       for (const char* verb : {"enable", "start"}) KITH_TRY_VOID(run_systemctl(verb, "kith-bridge"));
     } else {
       shell_.out << "To start its stdio bridge anew, run `kith leave" << option_ << "` and `kith start"
                  << option_ << "`.\n";
     }
-    return {};
+    return finish_start();
   }
 
   Result<void> start_units() {
@@ -141,7 +166,7 @@ class NodeStarter {
     for (const std::string& unit : units)
       for (const char* verb : {"enable", "restart"}) KITH_TRY_VOID(run_systemctl(verb, unit));
     comes_true_in_time([this] { return has_started(); });
-    KITH_TRY_VOID(check_serves());
+    KITH_TRY_VOID(finish_start());
     shell_.out << "Kith runs as a service, so its commands need sudo. `journalctl -u "
                << joined(units, " -u ") << "` shows the log.\n";
     return {};
@@ -163,7 +188,15 @@ class NodeStarter {
     options.withheld_variables = stray_provider_variables(shell_, source_);
     if (!options.withheld_variables.empty())
       shell_.out << "The node follows its file, and ignores this shell's "
-                 << printable(joined(options.withheld_variables)) << ".\n";
+                 << printable(joined(options.withheld_variables))
+                 << ". To use such a provider, add it to `providers` in the file, or start with `kith run"
+                 << option_ << "`.\n";
+    if (would_stay_root(options))
+      shell_.err << "warning: the node runs as root, since there is no user kith. To change that, run:\n"
+                 << "  kith leave" << option_ << "\n  " << command_to_add_user(options.user)
+                 << "\n  chown -R kith: /var/lib/kith /run/kith\n"
+                    "  chgrp kith /etc/kith/secrets.yaml && chmod 640 /etc/kith/secrets.yaml\n"
+                 << "  kith start" << option_ << '\n';
     if (!source_.secret_provider.empty())
       options.command.push_back("--secretProvider=" + source_.secret_provider);
     if (source_.verbose) options.command.emplace_back("--verbose");
@@ -175,7 +208,7 @@ class NodeStarter {
       comes_true_in_time([&] { return !node.is_running(); });
       return started;
     }
-    KITH_TRY_VOID(check_serves());
+    KITH_TRY_VOID(finish_start());
     shell_.out << "Kith runs in the background, and logs to " << options.log << ". `kith leave" << option_
                << "` stops it.\n";
     return {};
@@ -188,7 +221,15 @@ class NodeStarter {
       shell_.err << "warning: another user can change " << file << ", so run `kith bridge` yourself\n";
       return {};
     }
-    KITH_TRY(platform::Daemon bridge, platform::Daemon::start(daemon_options("bridge", file, "kith-bridge")));
+    const platform::Daemon::Options options = daemon_options("bridge", file, "kith-bridge");
+    if (would_stay_root(options)) {
+      shell_.err << "warning: the stdio servers are not started, since they would run as root. To start them "
+                    "as a user of their own, run:\n  "
+                 << command_to_add_user(options.user) << "\n  kith leave" << option_ << " && kith start"
+                 << option_ << '\n';
+      return {};
+    }
+    KITH_TRY(platform::Daemon bridge, platform::Daemon::start(options));
     if (Result<void> tied = bridge.end_with(node); !tied) {
       bridge.terminate();
       return tied;
@@ -208,6 +249,7 @@ class NodeStarter {
 
   Shell& shell_;
   const SourceOptions source_;
+  const std::function<Result<void>()> prepare_;
   const std::string file_ = source_.config;
   const std::string option_ = config_option(file_, shell_.around);
   const bool is_system_ = is_in_system_folder(file_);
@@ -244,7 +286,7 @@ Result<void> stop_node(Shell& shell, const Config& config) {
   return {};
 }
 
-Result<void> start_node(Shell& shell, const SourceOptions& source) {
+Result<void> start_node(Shell& shell, const SourceOptions& source, std::function<Result<void>()> prepare) {
   SourceOptions named = source;
   KITH_TRY(named.config, choose_config(source, shell.around));
   if (named.config.empty() || named.config == "-")
@@ -253,7 +295,7 @@ Result<void> start_node(Shell& shell, const SourceOptions& source) {
   if (is_in_system_folder(named.config))
     named.config = std::filesystem::weakly_canonical(named.config, ignored).string();
   shell.out << std::flush;
-  return NodeStarter(shell, std::move(named)).run();
+  return NodeStarter(shell, std::move(named), std::move(prepare)).run();
 }
 
 }  // namespace kith::app

@@ -2,6 +2,7 @@
 // /etc/kith. Any other node runs in the background, with its log beside its file.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "app/cli/cli.h"
@@ -17,7 +18,8 @@ bool is_state_in_use(const std::string& state_path);
 Result<void> stop_node(Shell& shell, const Config& config);
 
 // Starts the node unless it runs, and its stdio bridge if it has a file for one. Returns once the node
-// serves.
-Result<void> start_node(Shell& shell, const SourceOptions& source);
+// serves. prepare: is called once the node takes commands, whether it serves or not; may be empty.
+Result<void> start_node(Shell& shell, const SourceOptions& source,
+                        std::function<Result<void>()> prepare = nullptr);
 
 }  // namespace kith::app
