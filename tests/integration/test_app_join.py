@@ -361,6 +361,15 @@ class Size(Growing):
 
 
 class Mistakes(Growing):
+    def test_the_token_warns_of_a_provider_that_only_variables_declare(self):
+        self.init()
+        self.file("first").write_text(self.file("first").read_text() + "providers: { demo: { type: stand-in } }\n")
+        variables = {"VLLM_BASE_URL": f"http://127.0.0.1:{self.run_.ports.next()}/v1"}
+        self.run_.process("first", [program().resolve(), "run", "-c", self.file("first")], variables).start()
+        wait_until(lambda: self.run_kith("health", "-c", self.file("first")).returncode == 0, 60, self.run_.tails, 0.1)
+        done = self.run_kith("join-token", "--address", f"{self.ip}:{MEMBERSHIP}", "-c", self.file("first"))
+        self.assertIn("will lack the models of vllm, which", done.stderr)
+
     def test_a_newcomer_with_the_name_of_a_member_takes_a_free_one(self):
         self.init()
         usual = f"{socket.gethostname()}-{MEMBERSHIP + 2}"  # of the second node of this machine

@@ -5,12 +5,17 @@
 #include <sstream>
 
 #include "app/cli/cli_node.h"
+#include "app/cli/cli_table.h"
 #include "app/cli/config_folder.h"
+#include "app/cli/current_version.h"
 #include "app/cli/init/first_secrets.h"
 #include "app/configuration/cluster_file.h"
 #include "app/configuration/compatibility.h"
+#include "app/configuration/file_limits.h"
 #include "app/join/cluster_keys.h"
 #include "app/join/packing.h"
+#include "base/in_words.h"
+#include "base/text.h"
 #include "platform/interfaces.h"
 
 namespace kith::app {
@@ -120,6 +125,31 @@ void explain_join_token(std::ostream& err, const JoinToken& token, Duration life
          "With the Debian package, that is `sudo kith join`.\n";
 }
 
+// A new node would be healthy without them, and would refuse the calls of their models.
+void warn_of_providers_from_variables(Shell& shell, const std::string& socket, const Config& config) {
+  const Result<ControlAnswer> status = shell.ask_node(socket, "GET", "/v1/providers/status", 5s);
+  if (!status) return;
+  config::Problems ignored;
+  config::Node root = config::parse_yaml(config.text.reveal_text(), "", ignored, kConfigurationLimits).root;
+  if (config.source == Config::Source::cluster)
+    if (const std::optional<config::Overlay> revision = find_version_of_next_start(config))
+      revision->amend(root);
+  const config::Entry* written = root.find("providers");
+  std::vector<std::string> names;
+  for (const json::object& provider : objects_in(array_at(status->body, "providers"))) {
+    const std::string_view name = find_string(provider, "name");
+    if (find_string(provider, "source") == "config" &&
+        (written == nullptr || written->value.find(name) == nullptr))
+      names.push_back(printable(name));
+  }
+  if (names.empty()) return;
+  shell.err
+      << "\nwarning: the new node will lack the models of " << in_words(names)
+      << ", which this node has only from its variables. Add them to `providers`, with the keys in "
+         "secrets.yaml, and create another token. Or set the same variables there, in /etc/default/kith "
+         "or for `kith run`.\n";
+}
+
 }  // namespace
 
 bool NodeCommands::become_cluster(const std::string& file, const Config& config) {
@@ -196,6 +226,7 @@ int NodeCommands::join_token() {
                         .addresses = addresses_for_token(*given, *own)};
   shell_.out << token.text() << '\n' << std::flush;
   explain_join_token(shell_.err, token, lifetime);
+  warn_of_providers_from_variables(shell_, socket().value_or(""), config);
   return kDone;
 }
 
