@@ -29,6 +29,12 @@ echo "$*" >> asked
 chmod +x /run/bin/systemctl
 """
 TOOLS = "kith init --url http://localhost:8080 --stdio time=cat --api shop=shop.json,http://127.0.0.1:8000"
+# A node with a revision, as after an edit in the dashboard.
+REVISED = """kith init --provider own --url http://localhost:8080 --start
+cp /etc/kith/kith.yaml new.yaml
+echo 'apps: [{ host: added.localhost, upstream: "http://127.0.0.1:3000", allow: everyone }]' >> new.yaml
+kith config apply new.yaml
+"""
 
 
 @slow("nodes stop with the product's drain delay")
@@ -115,3 +121,65 @@ class Packaged(ProcessTest):
             kith start -c kith.yaml"""
         )
         self.assertRegex(printed, "(?s)path: /var/lib/kith/kith.db.*runs in the background.*runs already")
+
+    def test_going_public_replaces_a_revision_and_keeps_its_text(self):
+        public = "kith init --force --start --provider own --url https://login.example.test"
+        for words in (public, f"{public} --acme https://127.0.0.1:9/directory"):
+            printed = self.play(f"{REVISED}{words}\nkith config get > in-force\ncp /etc/kith/revision.* kept")
+            self.assertIn("as /etc/kith/revision.yaml.before-1", printed)
+            self.assertIn("https://login.example.test", (self.run_.dir / "in-force").read_text())
+            self.assertIn("added.localhost", (self.run_.dir / "kept").read_text())
+
+    def test_without_start_the_command_that_ends_a_revision_is_named(self):
+        printed = self.play(
+            f"{REVISED}kith leave\n{TOOLS} --provider own --force\ngrep -q added.localhost /etc/kith/revision.*"
+        )
+        self.assertRegex(printed, "overrides the new file until you run:\n  sudo kith config rollback 0\n")
+
+    def test_a_file_that_follows_no_revision_keeps_its_text_too(self):
+        self.play(f"{REVISED}{TOOLS} --force --start\ngrep -q added.localhost /etc/kith/revision.*")
+
+    def test_the_revision_of_a_cluster_is_not_replaced(self):
+        printed = self.play(
+            f"""{REVISED}kith join-token --address 127.0.0.1 > /dev/null
+            {TOOLS} --provider own --force --start && exit 1
+            ! ls /etc/kith/*.before-*"""
+        )
+        self.assertRegex(printed, "nothing was written.*kith config apply")
+
+    def test_start_waits_for_a_node_that_drains_and_then_starts_another(self):
+        printed = self.play(
+            """kith start
+            kith leave &
+            until kith health 2>&1 | grep -q draining; do sleep 0.02; done
+            kith start
+            kith health"""
+        )
+        self.assertEqual(printed.count("runs in the background"), 2, printed)
+
+    def test_start_fails_while_a_running_node_serves_nobody(self):
+        printed = self.play(
+            f"""{REVISED}kith leave
+            UPSTREAM=http://127.0.0.1:3000 kith start
+            sed -i 's|http://127.0.0.1:3000|{{{{ env.UPSTREAM }}}}|' new.yaml
+            kith config apply new.yaml
+            kith leave
+            kith start && exit 1
+            ! kith start"""
+        )
+        self.assertRegex(printed, "(?s)runs already.*does not serve yet")
+
+    def test_the_services_can_read_their_folders_whatever_the_umask(self):
+        printed = self.play(f"rm -r /etc/kith\numask 077\n{TOOLS} /etc/kith --start\nkith status")
+        self.assertIn("Nothing needs attention", printed)
+
+    def test_without_their_users_no_stdio_server_runs_and_the_printed_commands_make_them(self):
+        printed = self.play(
+            f"""userdel kith; userdel kith-bridge; rm -r /etc/kith
+            {TOOLS} /etc/kith --start 2> warned
+            pgrep -f 'kith [b]ridge --config' && exit 1
+            sed -n 's/^  //p' warned | bash -e
+            cat warned
+            ps -eo user:20,args"""
+        )
+        self.assertRegex(printed, r"(?ms)node runs as root.*not started.*^kith +\S+ run .*^kith-bridge +\S+ bridge ")

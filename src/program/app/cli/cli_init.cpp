@@ -7,12 +7,15 @@
 #include "app/cli/cli_node.h"
 #include "app/cli/cli_start.h"
 #include "app/cli/config_folder.h"
+#include "app/cli/current_version.h"
 #include "app/cli/init/company.h"
 #include "app/cli/init/first_config.h"
 #include "app/cli/init/site.h"
 #include "base/in_words.h"
 #include "base/net.h"
 #include "base/text.h"
+#include "config/tree_json.h"
+#include "config/yaml_text.h"
 
 namespace kith::app {
 namespace {
@@ -125,15 +128,15 @@ class FirstSetup {
     SourceOptions source;
     source.config = files_.front().path;
     std::optional<Config> former;
-    if (options_.starts && shell_.files.exists(source.config))
-      former = load_from_sources(source, shell_.around, nullptr).config;
+    if (shell_.files.exists(source.config)) former = load_from_sources(source, shell_.around, nullptr).config;
+    if (former) KITH_TRY_VOID(find_revision(*former));
     KITH_TRY_VOID(write());
     shell_.out << plan_.before_start << '\n';
-    Result<void> started = former ? stop_node(shell_, *former) : Result<void>();
+    Result<void> started = options_.starts && former ? stop_node(shell_, *former) : Result<void>();
     if (!options_.starts) {
       print_how_to_start();
     } else if (started) {
-      started = start_node(shell_, source);
+      started = start_node(shell_, source, [&] { return put_file_in_force(source); });
     }
     if (!started) shell_.out << "The files are written. These steps remain for when Kith runs.\n";
     print_next_steps(options_.starts && started);
@@ -192,27 +195,71 @@ class FirstSetup {
     return Error(Code::invalid, "these values give no valid configuration, so nothing was written");
   }
 
-  // Only its owner may read the copy, since somebody may have put secrets into the file.
-  Result<void> keep_copy_of_former(const FirstFile& file) {
-    const Result<std::string> former = shell_.files.read(file.path);
-    if (!former || *former == file.text || *former == packaged_config()) return {};
-    int number = 1;
-    const auto copy = [&] { return file.path + ".before-" + std::to_string(number); };
-    while (shell_.files.exists(copy())) ++number;
-    KITH_TRY_VOID(shell_.files.create(copy(), *former, 0600));
-    shell_.out << "kept  the former file as " << copy() << "; the new one has none of its edits or rules\n";
+  // After an edit in the dashboard, a revision in the database has the url and the apps, and the file has
+  // not.
+  Result<void> find_revision(const Config& former) {
+    if (former.source != Config::Source::cluster && !plan_.follows_revisions) return {};
+    const std::optional<config::Overlay> revision = find_version_of_next_start(former);
+    if (!revision) return {};
+    // A rollback would also return the other nodes to their files, which this command does not write.
+    if (!former.clusters.empty() && (options_.starts || is_init_journey(options_))) {
+      const std::string option = config_option(files_.front().path, shell_.around);
+      return Error(
+          Code::conflict,
+          "nothing was written, since the cluster has a revision that overrides its nodes' files. Run "
+          "`kith config get" +
+              option + " > new.yaml`, edit that, and run `kith config apply new.yaml" + option +
+              "`. `kith config rollback 0" + option + "` returns all nodes to their files");
+    }
+    config::Node root;
+    root.kind = config::Node::Kind::map;
+    revision->amend(root);
+    revision_ = config::to_yaml(config::json_of_tree(root));
     return {};
   }
 
+  bool is_overridden() const { return revision_.has_value() && plan_.follows_revisions; }
+
+  Result<void> put_file_in_force(const SourceOptions& source) {
+    if (!is_overridden()) return {};
+    NodeOptions rollback;
+    rollback.versions.version = 0;
+    rollback.versions.comment = "kith init";
+    if (NodeCommands(shell_, source, rollback).roll_back_config() == kDone) return {};
+    return Error(Code::conflict, "the node runs, but the former revision still overrides the new file");
+  }
+
+  // Only its owner may read the copy, since somebody may have put secrets into the file.
+  Result<void> keep_copy(const std::string& what, const std::string& path, const std::string& text) {
+    int number = 1;
+    const auto copy = [&] { return path + ".before-" + std::to_string(number); };
+    while (shell_.files.exists(copy())) ++number;
+    KITH_TRY_VOID(shell_.files.create(copy(), text, 0600));
+    shell_.out << "kept  " << what << " as " << copy() << "; the new one has none of its edits or rules\n";
+    return {};
+  }
+
+  Result<void> keep_copy_of_former(const FirstFile& file) {
+    const Result<std::string> former = shell_.files.read(file.path);
+    if (!former || *former == file.text || *former == packaged_config()) return {};
+    return keep_copy("the former file", file.path, *former);
+  }
+
   Result<void> write() {
+    // Elsewhere the user's own node reads the files, so the umask may keep a folder private.
+    if (is_system_) KITH_TRY_VOID(make_folder(options_.folder));
     std::error_code failed;
     std::filesystem::create_directories(options_.folder, failed);
     if (failed) return Error(Code::io, "making " + options_.folder + ": " + failed.message());
     KITH_TRY_VOID(secrets_.write(is_system_));
+    if (revision_)
+      KITH_TRY_VOID(keep_copy("the dashboard's configuration", path_of("revision.yaml"), *revision_));
     std::vector<FirstFile> all = files_;
     all.insert(all.end(), plan_.other_files.begin(), plan_.other_files.end());
     for (const FirstFile& file : all) {
-      std::filesystem::create_directories(std::filesystem::path(file.path).parent_path(), failed);
+      const std::string folder = std::filesystem::path(file.path).parent_path().string();
+      if (is_system_) KITH_TRY_VOID(make_folder(folder));
+      std::filesystem::create_directories(folder, failed);
       KITH_TRY_VOID(keep_copy_of_former(file));
       KITH_TRY_VOID(shell_.files.write(file.path, file.text, 0644));
       shell_.out << "wrote " << file.path << '\n';
@@ -256,6 +303,9 @@ class FirstSetup {
     if (plan_.has_own_users && (options_.first_admin.empty() || !is_running))
       steps.insert(steps.begin(),
                    {"To add the first user:", "kith users invite " + name + " --groups admin"});
+    if (is_overridden() && !is_running)
+      steps.insert(steps.begin(), {"The dashboard's revision overrides the new file until you run:",
+                                   "kith config rollback 0"});
     for (const InitPlan::Step& step : steps)
       out << step.sentence << (is_system_ ? "\n  sudo " : "\n  ") << step.command
           << config_option(files_.front().path, shell_.around) << '\n';
@@ -267,6 +317,7 @@ class FirstSetup {
   bool is_system_ = false;
   InitPlan plan_;
   std::vector<FirstFile> files_;
+  std::optional<std::string> revision_;  // that the new file replaces, as YAML
 };
 
 }  // namespace

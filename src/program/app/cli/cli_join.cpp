@@ -1,6 +1,5 @@
 #include "app/cli/cli_join.h"
 
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -20,7 +19,6 @@
 #include "gateway/client_address.h"
 #include "gateway/stdio_bridge.h"
 #include "http/message.h"
-#include "platform/system.h"
 #include "platform/wall_clock.h"
 
 namespace kith::app {
@@ -139,17 +137,6 @@ class Joining {
     const bool is_terminal = ::isatty(STDIN_FILENO) == 1;
     return JoinToken::find_in(is_terminal ? shell_.read_line("Join token: ", true).value_or("")
                                           : shell_.read_input());
-  }
-
-  // Whatever the umask, the service has to read there, and nobody else may write.
-  static Result<void> make_folder(const std::string& folder) {
-    std::error_code failed;
-    const mode_t mask = ::umask(022);
-    std::filesystem::create_directories(folder, failed);
-    ::umask(mask);
-    if (failed) return Error(Code::io, "making " + folder + ": " + failed.message());
-    if (::access(folder.c_str(), W_OK) != 0) return platform::system_error(errno, "writing in " + folder);
-    return {};
   }
 
   Result<void> set_aside(const std::filesystem::path& path) {

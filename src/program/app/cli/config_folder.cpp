@@ -12,6 +12,7 @@
 #include "app/cli/init/first_config.h"
 #include "app/cli/local_config.h"
 #include "app/configuration/cluster_file.h"
+#include "platform/system.h"
 
 namespace kith::app {
 namespace {
@@ -61,6 +62,16 @@ bool is_unused_package_config(Shell& shell, const std::string& file) {
   return status && array_at(status->body, "providers").empty() &&
          std::ranges::all_of(std::array{"/v1/auth-keys", "/v1/providers", "/v1/usage/models?days=3660"},
                              [&socket](const char* path) { return node_lists_nothing(socket, path); });
+}
+
+Result<void> make_folder(const std::string& folder) {
+  std::error_code failed;
+  const mode_t mask = ::umask(022);
+  std::filesystem::create_directories(folder, failed);
+  ::umask(mask);
+  if (failed) return Error(Code::io, "making " + folder + ": " + failed.message());
+  if (::access(folder.c_str(), W_OK) != 0) return platform::system_error(errno, "writing in " + folder);
+  return {};
 }
 
 Result<void> let_service_read(const std::string& file) {

@@ -26,6 +26,9 @@ Result<void> check_may_set_up(const std::string& file);
 // Whether the file is the one that the Debian package has installed, and its node serves nobody yet.
 bool is_unused_package_config(Shell& shell, const std::string& file);
 
+// With its parents. Whatever the umask, the service can read there, and nobody else may write.
+Result<void> make_folder(const std::string& folder);
+
 // Gives a file with secrets to the group kith, which the service runs in, if there is such a group.
 Result<void> let_service_read(const std::string& file);
 

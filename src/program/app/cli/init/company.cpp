@@ -89,7 +89,7 @@ account:                           # the users' own page, at the host of `url`
   authentication: { idps: [staff] }
 
 )yaml";
-  plan.has_own_users = true;
+  plan.has_own_users = plan.follows_revisions = true;
 }
 
 void plan_own_users_alone(const http::Url& url, InitPlan& plan) {
