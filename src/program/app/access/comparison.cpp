@@ -13,7 +13,8 @@ using Who = KnownPerson::Who;
 constexpr size_t kMaxAccessChanges = 1000, kMaxUsersOfChange = 100;  // so that a response stays readable
 constexpr size_t kMaxNamedInText = 3;
 
-enum class Shift : uint8_t { loses, gains, may_lose, may_gain, may_differ };  // in the order of the list
+// In the order of the list.
+enum class Shift : uint8_t { loses, gains, may_lose, may_gain, may_differ, other_tokens };
 
 struct ComparedResource {
   review::Kind kind = review::Kind::app;
@@ -81,7 +82,9 @@ struct AccessChange {
   std::vector<const KnownPerson*> people;
   std::string note;
 
-  std::string subject_in_words(Who who) const {
+  std::string subject_in_words(const Key& key) const {
+    const Who who = key.who;
+    if (key.shift == Shift::other_tokens) return "callers with a token";
     if (who == Who::anonymous) return "anonymous callers";
     review::Names names;
     for (const KnownPerson* one : people) names.push_back(who == Who::user ? one->name : one->connector);
@@ -90,7 +93,8 @@ struct AccessChange {
   }
 
   json::object describe(const Key& key, const ComparedResource& resource) const {
-    constexpr std::string_view kVerbs[] = {"lose", "gain", "may lose", "may gain", "may gain or lose"};
+    constexpr std::string_view kVerbs[] = {
+        "lose", "gain", "may lose", "may gain", "may gain or lose", "may gain or lose"};
     const std::string verb(kVerbs[static_cast<size_t>(key.shift)]);
     const bool is_sure = key.shift <= Shift::gains;
     const std::string& part = resource.parts[key.part];
@@ -99,7 +103,7 @@ struct AccessChange {
       if (key.who != Who::anonymous)
         users.push_back(
             json::object{{"connector", one->connector}, {"subject", one->subject}, {"user", one->name}});
-    const std::string text = subject_in_words(key.who) + " " + verb +
+    const std::string text = subject_in_words(key) + " " + verb +
                              (is_sure && key.who == Who::user && count == 1 ? "s " : " ") +
                              thing_in_words(resource, part) + (note.empty() ? "" : " (" + note + ")");
     return {{"kind", name_of(resource.kind)},
@@ -117,7 +121,15 @@ struct AccessChange {
 class AccessComparison {
  public:
   explicit AccessComparison(const ProposedAccess& proposed)
-      : proposed_(proposed), resources_(pair_resources(proposed)) {}
+      : proposed_(proposed), resources_(pair_resources(proposed)) {
+    // The table has no row for the clients that call in their own name.
+    for (size_t index = 0; index < resources_.size(); ++index) {
+      const ComparedResource& resource = resources_[index];
+      if (resource.kind != review::Kind::app || !proposed.edits.token_apps.contains(resource.name)) continue;
+      for (size_t part = 0; part < resource.parts.size(); ++part)
+        changes_.try_emplace({Who::unseen, Shift::other_tokens, index, part});
+    }
+  }
 
   // shown: one of the two, which outlives this.
   void compare(const KnownPerson& before, const KnownPerson& after, const KnownPerson& shown) {
@@ -126,6 +138,8 @@ class AccessComparison {
     };
     const bool is_edited = std::ranges::any_of(after.logins, has_edited_way) ||
                            !std::ranges::equal(before.logins, after.logins, have_same_claims);
+    const bool has_other_tokens =
+        shown.who == Who::unseen && proposed_.edits.token_connectors.contains(shown.connector);
     if (shown.who == Who::user) ++user_count_;
     for (size_t index = 0; index < resources_.size(); ++index) {
       const ComparedResource& resource = resources_[index];
@@ -134,8 +148,10 @@ class AccessComparison {
       for (size_t part = 0; part < is.size(); ++part) {
         if (after.has_changed_connector)
           is[part] = both(review::unknown("the connector " + after.connector + " changes"), is[part]);
-        const auto shift =
+        auto shift =
             shift_between(was[part].outcome, is[part].outcome, shown.who, is_edited || resource.is_edited);
+        if (!shift && has_other_tokens && is[part].outcome != review::Outcome::deny)
+          shift = Shift::other_tokens;
         if (!shift) continue;
         const bool was_in_doubt =
             was[part].outcome == review::Outcome::unknown && *shift != Shift::may_differ;

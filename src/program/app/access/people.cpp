@@ -154,6 +154,8 @@ Result<std::vector<KnownPerson>> known_people(const PeopleSources& sources, cons
     } else if (one->has_logins() && dynamic_cast<const identity::ContinuityConfig*>(one.get()) == nullptr) {
       outside.insert(one->name);
       census.add_unseen_users(one->name);
+    } else if (!one->has_logins() && one->bearer_max_age() != Duration(0)) {
+      census.add_unseen_users(one->name);
     }
   }
   if (!outside.empty()) KITH_TRY_VOID(census.add_recorded_users(outside));
