@@ -137,18 +137,30 @@ review::Answer foresee_call(const OfferedTool& tool, const review::Token& token)
   return review::allowed(at_worst.approval ? "some calls need an approval" : "");
 }
 
-// The tools are in the order of their endpoints.
+// The tools are in the order of their endpoints. The tokens of two apps differ only in their client_id, so
+// `calls` keeps for each tool what the policies have said without reading it.
 void add_tools_through(const review::ActingWay& way, const std::vector<OfferedTool>& tools,
-                       const review::Login& login, std::vector<review::Answer>& answers) {
+                       const review::Login& login, std::vector<std::optional<review::Answer>>& calls,
+                       std::vector<review::Answer>& answers) {
   const EndpointTokens* endpoint = nullptr;
   review::Token token;
-  for (const OfferedTool& tool : tools) {
+  bool reads_app = false;
+  for (size_t i = 0; i < tools.size(); ++i) {
+    const OfferedTool& tool = tools[i];
     review::Answer& best = answers[tool.part];
-    if (best.outcome == review::Outcome::allow) continue;
-    if (std::exchange(endpoint, tool.tokens.get()) != tool.tokens.get())
+    if (best.outcome >= (calls[i] ? calls[i]->outcome : review::Outcome::allow)) continue;
+    if (std::exchange(endpoint, tool.tokens.get()) != tool.tokens.get()) {
       token = endpoint->through(way, login);
-    if (token.is_issued.outcome != review::Outcome::deny)
-      best = either(best, way.noted(both(token.is_issued, foresee_call(tool, token))));
+      token.knows = [&reads_app, knows = std::move(token.knows)](std::string_view claim) {
+        reads_app |= claim == "client_id";
+        return knows(claim);
+      };
+    }
+    if (best.outcome >= token.is_issued.outcome) continue;
+    reads_app = false;
+    const review::Answer call = calls[i] ? *calls[i] : foresee_call(tool, token);
+    if (!reads_app) calls[i] = call;
+    best = either(best, way.noted(both(token.is_issued, call)));
   }
 }
 
@@ -172,7 +184,8 @@ review::Judge judge_of_tools(const AllTokens& endpoints, const std::vector<revie
     for (const OfferedTool& tool : tools)
       for (const review::Token& token : tool.tokens->of(login))
         answers[tool.part] = either(answers[tool.part], both(token.is_issued, foresee_call(tool, token)));
-    for (const review::ActingWay& way : ways) add_tools_through(way, tools, login, answers);
+    std::vector<std::optional<review::Answer>> calls(ways.empty() ? 0 : tools.size());
+    for (const review::ActingWay& way : ways) add_tools_through(way, tools, login, calls, answers);
     return answers;
   };
 }
