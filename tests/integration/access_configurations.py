@@ -13,7 +13,7 @@ PEOPLE = {"staff": ["ann", "bob", "cat", "dan"], "corp": ["ann", "eve"]}
 LOCATIONS = ["/docs", "/docs/drafts", "/admin", r"~ \.css$"]
 TOOLS = ["list_repos", "read_file", "delete_repo"]
 MODELS = ["gpt-4o-mini", "gpt-4o", "gpt-5"]
-TEAM = "/team/alpha"
+TEAM = "/team/dev"
 HOOKS = ["true", "false", 'req.method == "GET"', 'api.session.get("staff.floor") == "3"']
 REGO = [
     'input.request.mcp.tool.params.name != "delete_repo"',
@@ -176,7 +176,8 @@ class Configurations:
             entry = {"authorization": self.authorization(list(PEOPLE))}
             if self.chance(0.7):
                 entry["models"] = self.some_models()
-            return {**entry, "userPath": TEAM} if self.chance(0.3) else entry
+            by_group = {"userPath": "/team", "teams": self.some(["dev", "ops", "dev*"])}
+            return entry | self.random.choice([{"userPath": TEAM}, by_group, {}, {}])
 
         listed = {"terms": [terms() for _ in range(self.random.randint(1, 3))]} if self.chance(0.85) else {}
         return {"selfService": {"enabled": self.chance(0.75), "maxKeys": 50, **listed}}

@@ -160,7 +160,7 @@ class Agreement(unittest.TestCase):
         return counts
 
     def test_a_few_configurations(self):
-        self.assert_agreement([1, 2], steps=10)
+        self.assert_agreement([2, 4], steps=10)
 
     @heavy("200 configurations, with several hundred requests for each")
     def test_200_configurations(self):

@@ -1,8 +1,10 @@
 """Who can use what, and who gains or loses what by a change: the routes below /access and their commands."""
 
+import concurrent.futures
 import csv
 import io
 import json
+import os
 import subprocess
 
 from harness import saml
@@ -182,6 +184,14 @@ class Company(SharedClusterTest):
         self.api.call("PUT", path, team | {"allowed_models": ["new-*"]})
         self.assertEqual([row["part"] for row in self.api.get("/access?user=bob&kind=model")["rows"]], ["east/new-*"])
 
+    def test_a_lead_does_not_see_the_patterns_of_another_team(self):
+        path, team = f"/teams/{quoted('/team/beta')}", {"operators": ["staff"]}
+        self.addCleanup(self.api.call, "PUT", path, team | {"allowed_models": ["*"]})
+        self.api.call("PUT", path, team | {"allowed_models": ["secret-*"]})
+        self.assertEqual(self.who("llm", "east/secret-*"), {"bob": "allow"})
+        for route in ("/access", "/access/resources"):
+            self.assertNotIn("secret", json.dumps(self.session("lea").get(route)))
+
     def test_a_change_beside_access_lists_nothing(self):
         self.edited["apps"][0]["upstream"] = "http://127.0.0.1:10"
         self.assertEqual(self.changes(), [])
@@ -308,6 +318,87 @@ class WithAPlainFile(ProcessTest):
         self.assertEqual({row["name"]: row["access"] for row in rows}, {"all.test": "allow", "some.test": "unknown"})
         self.assertIn("next login", rows[1]["note"])
 
+    def test_an_app_may_have_the_name_of_a_role(self):
+        apps = [{"name": "admin", "host": "admin.test", "upstream": NOWHERE, "allow": {"groups": ["staff"]}}]
+        admin = {"connector": "local", "roleClaim": "groups"}
+        self.start(connectors=[connector(GROUPS)], apps=apps, admin=admin, server={"master_key": MASTER_KEY})
+        api = Api(self.node.http_port)
+        self.assertEqual(by_user(api.get("/access?name=admin&part=/users")["rows"]), STAFF)
+        self.assertEqual(api.send("GET", "/access?name=admin&part=users").status, 400)
+
+    def test_an_opening_to_tokens_is_listed(self):
+        provider = MockProvider(self.run_.ports.next())
+        self.addCleanup(provider.close)
+        realm = provider.realm("corp")
+        corp = realm.connector("corp", "http://localhost:8080")
+        pods = {"name": "pods", "type": "workload", "issuer": realm.url, "audiences": ["a"], "subjects": ["*"]}
+        guard = policy("/", {"allowAll": True}, "corp")
+        app = {"name": "api", "type": "proxy", "routePatterns": ["api.test"], "upstream": NOWHERE, "policies": [guard]}
+        self.start(connectors=[corp, pods], apps=[app])
+
+        def applied():
+            lines = self.preview()
+            self.assertEqual(kith(self.node, "reload").returncode, 0)
+            return lines
+
+        guard["authentication"]["idps"].append("pods")
+        self.assertEqual(applied(), ["users of pods whom Kith has not seen may gain api"])
+        for item, key, value in (
+            (pods, "audiences", ["a", "b"]),
+            (corp, "bearerTokens", {"enabled": True}),
+            (app, "accessTokens", True),
+            (app, "accessTokens", {"clients": ["robot"]}),
+        ):
+            item[key] = value
+            self.assertEqual(applied(), ["callers with a token may gain or lose api"], (key, value))
+        self.assertEqual(self.preview(), ["nobody gains or loses anything"])
+
+    def start_with_a_team(self, terms, **llm):
+        """Returns the session of the lead of /team/dev. Eve has logged in at corp."""
+        provider = MockProvider(self.run_.ports.next())
+        self.addCleanup(provider.close)
+        realm, upstream = provider.realm("corp"), self.make_upstream().url
+        realm.user, realm.claims = "eve", {"groups": ["dev"], "department": "dev"}
+        doors = [policy(f"/echo/{name}", {"allowAll": True}, name) for name in ("local", "corp")]
+        door = {"name": "door", "type": "proxy", "routePatterns": ["/echo"], "upstream": upstream, "policies": doors}
+        self.start(
+            connectors=[connector(GROUPS), realm.connector("corp", "http://localhost:8080", scim={"token": "s" * 40})],
+            apps=[door | {"actsAsUser": {"models": ["east/*"]}}],
+            admin={"connector": "local", "roleClaim": "groups"},
+            server={"master_key": MASTER_KEY},
+            account={"authentication": {"idps": ["local", "corp"]}},
+            providers={"east": {"type": "openai", "base_url": NOWHERE, "models": ["small", "large"]}},
+            llm={"selfService": {"enabled": True, "terms": terms} if terms else {"enabled": False}, **llm},
+        )
+        team = {"operators": ["leads"], "allowed_models": ["east/small"]}
+        Api(self.node.http_port).call("PUT", f"/teams/{quoted('/team/dev')}", team)
+        self.assertEqual(self.browser(self.made).open("/echo/corp").status, 200)
+        browser = self.browser(self.made)
+        browser.login("/echo/local", "lea", PASSWORD)
+        cookie = browser.cookies.header("localhost", "/")
+        return Session(self.node.http_port, {"Host": "localhost:8080", "Cookie": cookie, "X-Requested-With": "tests"})
+
+    def test_a_lead_is_told_that_the_team_may_have_more_members(self):
+        lead = self.start_with_a_team(
+            [{"authorization": {"allowAll": True}, "userPath": "/team/{{ corp.department }}"}]
+        )
+        *known, last = lead.get("/access")["rows"]
+        self.assertEqual(set(by_user(known)), {"lea"})
+        self.assertEqual([key for key, text in last.items() if text], ["who", "access", "note"])
+        self.assertEqual((last["who"], last["access"]), ("unseen", "unknown"))
+        self.assertEqual(lead.send("GET", "/access?user=eve").status, 404)
+
+    def test_a_path_that_only_calls_through_apps_have_makes_a_member(self):
+        lead = self.start_with_a_team([], tokenUserPath="/team/dev/{{ local.sub }}")
+        self.assertEqual(set(by_user(lead.get("/access")["rows"])), set(GROUPS))
+
+    def test_models_are_not_guessed_while_the_groups_that_give_the_team_are_unknown(self):
+        self.start_with_a_team([{"authorization": {"allowAll": True}, "userPath": "/team", "teams": ["dev"]}])
+        joiner = {"schemas": ["urn:ietf:params:scim:schemas:core:2.0:User"], "userName": "joy", "active": True}
+        Api(self.node.http_port, "s" * 40).call("POST", "//.kith/scim/corp/v2/Users", joiner)
+        rows = Api(self.node.http_port).get("/access?connector=corp&name=llm&part=east/large")["rows"]
+        self.assertEqual(by_user(rows), {"joy": "unknown", "unseen": "unknown"})
+
     def test_the_order_of_expressions_a_restart_and_a_refusal_are_foreseen(self):
         paths = [policy("~ /admin/.*", {"allowAll": True}), {"location": "~ .*[.]png", **PUBLIC}]
         apps = [{"host": "wiki.test", "upstream": NOWHERE, "allow": "everyone", "policies": paths}]
@@ -326,20 +417,53 @@ class WithAPlainFile(ProcessTest):
 
     @heavy("a million cells")
     def test_a_large_table_is_whole(self):
-        """With -s it prints what the table costs. Everybody may use every app, which makes the most rows."""
-        for count in (1_000, 10_000):
-            groups = {f"user{n}": [f"team{n % 100}", f"site{n % 7}", "staff"] for n in range(count)}
-            local, file = connector(groups), self.run_.dir / "users.jsonl"
-            file.write_text("".join(json.dumps(user) + "\n" for user in local.pop("users")))
-            allows = ({"groups": [f"team{n}", "staff"]} for n in range(100))
-            apps = [{"host": f"app{n}.test", "upstream": NOWHERE, "allow": allow} for n, allow in enumerate(allows)]
-            self.start(connectors=[local | {"usersFile": str(file)}], apps=apps)
+        """With -s it prints what the table costs. Everybody may use every app, which makes the most rows.
+
+        KITH_ACCESS_USERS=1000 plays only that size.
+        """
+        for count in map(int, os.environ.get("KITH_ACCESS_USERS", "1000,10000").split(",")):
+            apps = self.start_large(count)
             self.assertEqual(self.measure(count, "access", "-o", "csv").count("\n"), 1 + count * 100)
-            apps[0]["allow"]["groups"].pop()
-            self.node.write_config()
-            told = self.measure(count, "reload", "--dry-run", "--timeout", "300")
-            self.assertEqual(told, f"access: {count * 99 // 100} people lose app0.test\n")
-            self.node.stop()
+            self.assert_most_lose(count, apps, ["app0.test"])
+            # Each app has a model of its own, and no user has a personal key.
+            east = {"type": "openai", "base_url": NOWHERE, "models": [f"m{n}" for n in range(100)]}
+            apps = self.start_large(count, providers={"east": east}, server={"master_key": MASTER_KEY})
+            print("with models:")
+            with concurrent.futures.ThreadPoolExecutor(1) as pool:
+                table = pool.submit(self.measure, count, "access", "-o", "csv")
+                self.assertGreater(self.count_answers_during(table), 0)
+            self.assertEqual(table.result().count("\n"), 1 + count * 200)
+            self.assert_most_lose(count, apps, ["app0.test", "the model east/m0"])
+
+    def start_large(self, count, **more):
+        groups = {f"user{n}": [f"team{n % 100}", f"site{n % 7}", "staff"] for n in range(count)}
+        local, file = connector(groups), self.run_.dir / "users.jsonl"
+        file.write_text("".join(json.dumps(user) + "\n" for user in local.pop("users")))
+        apps = [
+            {"host": f"app{n}.test", "upstream": NOWHERE, "allow": {"groups": [f"team{n}", "staff"]}}
+            | ({"actsAsUser": {"models": [f"east/m{n}"]}} if more else {})
+            for n in range(100)
+        ]
+        self.start(connectors=[local | {"usersFile": str(file)}], apps=apps, **more)
+        return apps
+
+    def count_answers_during(self, table):
+        """Of requests that begin after the node has begun to work for the table, and end before it is done."""
+        api, pid, count = Api(self.node.http_port), self.node.process.pid, 0
+        before = cpu_ns_by_thread(pid)
+        while not table.done():
+            has_begun = max((cpu_ns_by_thread(pid) - before).values(), default=0) > 50e6
+            self.assertEqual(api.send("GET", "//v1/models/east/m0").status, 200)
+            count += has_begun and not table.done()
+            concurrent.futures.wait([table], timeout=0.1)
+        return count
+
+    def assert_most_lose(self, count, apps, things):
+        apps[0]["allow"]["groups"].pop()
+        self.node.write_config()
+        told = self.measure(count, "reload", "--dry-run", "--timeout", "300")
+        self.assertEqual(told, "".join(f"access: {count * 99 // 100} people lose {thing}\n" for thing in things))
+        self.node.stop()
 
     def measure(self, count, *words):
         before = cpu_ns_by_thread(self.node.process.pid)

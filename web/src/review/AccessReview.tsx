@@ -33,6 +33,7 @@ function linesOf(cells: Cell[]): Line[] {
 
 function Person({ line: { who, user, subject, connector, email } }: { line: Line }) {
   if (who === "anonymous") return <Badge tone="warn">Anybody, without a login</Badge>;
+  if (who === "unseen" && !connector) return <span className="muted">Others</span>;
   if (who === "unseen") return <span className="muted">Users of {connector} whom Kith has not seen</span>;
   return (
     <>
@@ -59,8 +60,11 @@ function Parts({ line: { kind, name, parts } }: { line: Line }) {
 
 const COLUMNS: Column<Line>[] = [
   { name: "Person", cell: (line) => <Person line={line} /> },
-  { name: "Kind", cell: ({ kind }) => KINDS[kind] },
-  { name: "Resource", cell: ({ kind, name }) => <Link to={withQuery("/access", { kind, name })}>{name}</Link> },
+  { name: "Kind", cell: ({ kind }) => (kind ? KINDS[kind] : NONE) },
+  {
+    name: "Resource",
+    cell: ({ kind, name }) => (name ? <Link to={withQuery("/access", { kind, name })}>{name}</Link> : NONE),
+  },
   { name: "Scope", style: "wide", cell: (line) => <Parts line={line} /> },
   {
     name: "Access",

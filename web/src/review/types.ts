@@ -22,7 +22,8 @@ export interface Resource {
 export interface Cell extends Person {
   who: Who;
   email: string;
-  kind: Kind;
+  /** Empty in the row which tells a lead that the team may have more members. */
+  kind: Kind | "";
   name: string;
   part: string;
   access: "allow" | "unknown";

@@ -52,7 +52,10 @@ struct Resource {
   Names depends_on{};
   // The parts may be any, such as those of another configuration.
   std::function<Judge(const Names& parts)> judge_of{};
-  std::function<std::string(const Login& login)> user_path{};  // if it places users in teams; "": nowhere
+  // If it places users in teams: whether some call of this one would have a user path within the team.
+  std::function<Outcome(const Login& login, const std::string& team)> is_member{};
+  // If some parts are there only for a team's sake: those that this team's lead may see.
+  std::function<std::set<std::string>(const std::string& team)> parts_for_team{};
   // If clients know parts by other names: the part that has this one, or "".
   std::function<std::string(std::string_view shown)> part_shown_as{};
 };

@@ -8,6 +8,7 @@
 #include "modes/llm/personal/app_callers.h"
 #include "modes/llm/personal/person.h"
 #include "modes/llm/routing/plan.h"
+#include "modes/llm/rows/user_path.h"
 #include "modes/llm/serving/endpoints.h"
 
 namespace kith::modes::llm {
@@ -42,8 +43,10 @@ struct ModelJudge {
     const review::Foresight foresight{login};
     for (const KeyTerms& terms : service().terms) {
       if (auto doubt = foresight.doubt_about(terms.policy)) return doubt;
-      if (gateway::rules_allow(terms.policy, foresight.claims()))
-        return foresight.doubt_about(terms.user_path);
+      if (!gateway::rules_allow(terms.policy, foresight.claims())) continue;
+      if (!terms.teams.empty() && !login.knows("groups"))
+        return review::unknown_claim(login.user()->connector + ".groups");
+      return foresight.doubt_about(terms.user_path);
     }
     return std::nullopt;
   }
@@ -55,12 +58,6 @@ struct ModelJudge {
           std::ranges::count(policy.idps, login.user()->connector) > 0)
         return review::unknown("it depends on the token of another issuer");
     return {};
-  }
-
-  std::string user_path(const review::Login& login) const {
-    if (gets_credential(login).outcome == review::Outcome::deny || doubt_about_terms(login)) return "";
-    const Result<Person> person = person_of(service(), *login.user(), node.rows, WallTime());
-    return person ? person->caller.user_path : "";
   }
 
   std::vector<review::Answer> judge(const Strings& models, const review::Login& login) const {
@@ -119,43 +116,115 @@ struct JudgeWithApps {
     return rules.caller_of(who, request, WallTime());
   }
 
-  void add_way(const review::ActingWay& way, const Strings& models, const review::Login& login,
-               std::vector<review::Answer>& answers) const {
+  // Most apps load no attributes, and so have the same doubts.
+  std::optional<review::Answer> doubt_at(const review::ActingWay& way, const review::Login& login,
+                                         const std::optional<review::Answer>& usual) const {
+    const review::Foresight foresight = way.foresight(login);
+    const bool is_usual = foresight.attr_providers.empty() && !foresight.has_attribute_hook;
+    return is_usual ? usual : doubt_about_caller(foresight);
+  }
+
+  // For each way, the indexes of the models that its list leaves to a caller whom nothing else restricts.
+  using ListedModels = std::vector<std::vector<size_t>>;
+  ListedModels listed_among(const Strings& models) const {
+    Catalog open = *own.catalog;
+    ByName<AccessOverride> for_all;
+    for_all["/"].user_paths.emplace_back("/");
+    open.overrides.items = std::make_shared<const ByName<AccessOverride>>(std::move(for_all));
+    open.team_models.items = std::make_shared<const ByName<Strings>>();
+    ListedModels listed;
+    for (const review::ActingWay& way : ways) {
+      Caller anybody;
+      anybody.models_of_app = way.list.models;
+      const Planner planner(rules.config, open, &anybody, "/");
+      std::vector<size_t>& indexes = listed.emplace_back();
+      for (size_t i = 0; i < models.size(); ++i)
+        if (foresee_plan(planner, models[i]).outcome != review::Outcome::deny) indexes.push_back(i);
+    }
+    return listed;
+  }
+
+  // What is the same through every app.
+  struct User {
+    std::optional<review::Answer> doubt;
+    Result<Caller> caller;
+    std::vector<std::optional<review::Outcome>> without_list;  // of each model, once it has been asked for
+  };
+
+  User user_of(const review::Login& login, size_t model_count) const {
+    return {doubt_about_caller({login}), caller_of(*login.user()),
+            std::vector<std::optional<review::Outcome>>(model_count)};
+  }
+
+  review::Answer foresee_call(const Caller& caller, const std::string& model) const {
+    return foresee_plan(Planner(rules.config, *own.catalog, &caller, caller.user_path), model);
+  }
+
+  void add_way(const review::ActingWay& way, const std::vector<size_t>& listed, const Strings& models,
+               const review::Login& login, User& user, std::vector<review::Answer>& answers) const {
     const review::Answer token = way.gets_token(login);
     if (token.outcome == review::Outcome::deny) return;
-    const std::optional<review::Answer> doubt = doubt_about_caller(way.foresight(login));
-    const Result<Caller> user = doubt ? Result<Caller>(Caller()) : caller_of(*login.user());
-    if (!user) return;
-    Caller narrowed = *user;
-    narrowed.models_of_app = way.list.models;
-    const std::string path = doubt ? "/" : user->user_path;
-    const Planner without_list(rules.config, *own.catalog, &*user, path);
-    const Planner with_list(rules.config, *own.catalog, &narrowed, path);
-    for (size_t i = 0; i < models.size(); ++i) {
-      if (answers[i].outcome == review::Outcome::allow) continue;
-      review::Answer answer = foresee_plan(with_list, models[i]);
-      // Whoever the caller turns out to be, what the list alone refuses stays refused.
-      if (doubt && (answer.outcome != review::Outcome::deny ||
-                    foresee_plan(without_list, models[i]).outcome == review::Outcome::deny))
-        answer = *doubt;
-      answers[i] = either(answers[i], way.noted(both(token, answer)));
+    const std::optional<review::Answer> doubt = doubt_at(way, login, user.doubt);
+    if (!doubt && !user.caller) return;
+    for (const size_t i : listed) {
+      if (answers[i].outcome >= (doubt ? doubt->outcome : token.outcome)) continue;
+      if (doubt) {
+        answers[i] = way.noted(both(token, *doubt));
+        continue;
+      }
+      if (!user.without_list[i]) user.without_list[i] = foresee_call(*user.caller, models[i]).outcome;
+      if (answers[i].outcome >= *user.without_list[i]) continue;
+      // The user and the list may each allow a bare name at another provider, so both are asked together.
+      Caller narrowed = *user.caller;
+      narrowed.models_of_app = way.list.models;
+      answers[i] = either(answers[i], way.noted(both(token, foresee_call(narrowed, models[i]))));
     }
   }
 
-  std::vector<review::Answer> judge(const Strings& models, const review::Login& login) const {
+  std::vector<review::Answer> judge(const Strings& models, const ListedModels& listed,
+                                    const review::Login& login) const {
     std::vector<review::Answer> answers = own.judge(models, login);
-    for (const review::ActingWay& way : ways) add_way(way, models, login, answers);
+    if (ways.empty() || login.user() == nullptr) return answers;
+    User user = user_of(login, models.size());
+    for (size_t i = 0; i < ways.size(); ++i) add_way(ways[i], listed[i], models, login, user, answers);
     return answers;
+  }
+
+  // A person may have one path with a personal credential, and another through apps or with a token.
+  review::Outcome is_member(const review::Login& login, const std::string& team) const {
+    using enum review::Outcome;
+    if (login.user() == nullptr) return deny;
+    const auto by_path = [&team](const Caller& one) {
+      return is_within_path(one.user_path, team) ? allow : deny;
+    };
+    review::Outcome best = deny;
+    if (own.gets_credential(login).outcome != deny) {
+      const Result<Person> person = person_of(own.service(), *login.user(), rules.rows, WallTime());
+      best = own.doubt_about_terms(login) ? unknown : person ? by_path(person->caller) : deny;
+    }
+    if (own.by_providers_token(login).outcome != deny && !rules.config.token_user_path.parts.empty())
+      best = std::max(best, unknown);
+    if (ways.empty()) return best;
+    const User user = user_of(login, 0);
+    for (const review::ActingWay& way : ways) {
+      if (best == allow || way.gets_token(login).outcome == deny) continue;
+      const bool is_in_doubt = doubt_at(way, login, user.doubt).has_value();
+      best = std::max(best, is_in_doubt ? unknown : user.caller ? by_path(*user.caller) : deny);
+    }
+    return best;
   }
 };
 
-// A call may name a model that its provider does not list, and patterns stand for those.
-std::set<std::string> named_models(const LlmConfig& config, const Catalog& catalog, std::set<Strings> lists) {
+// A call may name a model that its provider does not list, and patterns stand for those. viewer: the team of
+// a lead, who does not learn the lists of other teams, or "/".
+std::set<std::string> named_models(const LlmConfig& config, const Catalog& catalog, std::set<Strings> lists,
+                                   const std::string& viewer) {
   const NameSet listed = all_model_names(catalog, config);
   std::set<std::string> names(listed.begin(), listed.end());
   Strings patterns(1, "*");
   for (const KeyTerms& terms : config.self_service.terms) lists.insert(terms.models.value_or(Strings()));
-  for (const auto& [team, models] : *catalog.team_models.items) lists.insert(models);
+  for (const auto& [team, models] : *catalog.team_models.items)
+    if (is_within_path(team, viewer) || is_within_path(viewer, team)) lists.insert(models);
   for (const Strings& list : lists) {
     for (const std::string& model : list) {
       if (model.find('*') == std::string::npos || model.find('/') != std::string::npos) {
@@ -188,14 +257,18 @@ void ModelAccess::add_resources(const gateway::Routes& routes, const gateway::Ap
     lists_of_apps.insert(way.list.models);
   }
   const auto judge_of = [whole](const Strings& models) -> review::Judge {
-    return std::bind_front(&JudgeWithApps::judge, whole, models);
+    return std::bind_front(&JudgeWithApps::judge, whole, models, whole.listed_among(models));
+  };
+  const auto parts_for = [judge, lists_of_apps](const std::string& team) {
+    return named_models(*judge.node.config, *judge.catalog, lists_of_apps, team);
   };
   out.push_back({.kind = review::Kind::model,
                  .name = std::string(LlmConfig::kType),
-                 .parts = named_models(*node_.config, *judge.catalog, std::move(lists_of_apps)),
+                 .parts = parts_for("/"),
                  .depends_on = std::move(depends_on),
                  .judge_of = judge_of,
-                 .user_path = std::bind_front(&ModelJudge::user_path, judge)});
+                 .is_member = std::bind_front(&JudgeWithApps::is_member, whole),
+                 .parts_for_team = parts_for});
 }
 
 }  // namespace kith::modes::llm

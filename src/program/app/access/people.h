@@ -15,7 +15,8 @@ class Table;
 namespace kith::app {
 
 struct KnownPerson {
-  // unseen: stands for the users of an outside provider who have not logged in.
+  // unseen: stands for the users of an outside provider who have not logged in, or only send tokens. Without
+  // a connector, it stands for those who may belong to a team.
   enum class Who : uint8_t { anonymous, user, unseen };
   Who who = Who::anonymous;
   std::string connector{}, subject{};

@@ -24,36 +24,39 @@ bool is_asked_about(const KnownPerson& person, const std::string& connector, con
   return folded_user.empty() || is_meant(person.subject) || is_meant(person.name) || is_meant(person.email);
 }
 
-// A member has a role in the team, or a user path within it.
-void keep_members(std::vector<KnownPerson>& people, const std::vector<review::Resource>& resources,
+// A member has a role in the team, or a user path within it. Returns whether somebody else may be one too.
+bool keep_members(std::vector<KnownPerson>& people, const std::vector<review::Resource>& resources,
                   const std::string& team) {
-  std::vector<std::function<bool(const review::Login&)>> tests;
+  std::vector<std::function<review::Outcome(const review::Login&)>> tests;
   for (const review::Resource& one : resources) {
     if (one.kind == review::Kind::role)
       tests.emplace_back([judge = one.judge_of({team})](const review::Login& login) {
-        return judge(login).front().outcome == review::Outcome::allow;
+        return judge(login).front().outcome;
       });
-    if (one.user_path)
-      tests.emplace_back([&one, &team](const review::Login& login) {
-        const std::string path = one.user_path(login);
-        return !path.empty() && gateway::path_under(path, team, gateway::Case::counts);
-      });
+    if (one.is_member)
+      tests.emplace_back([&one, &team](const review::Login& login) { return one.is_member(login, team); });
   }
-  std::erase_if(people, [&tests](const KnownPerson& person) {
-    const auto is_passed = [&person](const auto& test) {
-      return std::ranges::any_of(person.logins, std::cref(test));
-    };
-    return person.who != KnownPerson::Who::user || std::ranges::none_of(tests, is_passed);
+  bool may_lack_members = false;
+  std::erase_if(people, [&](const KnownPerson& person) {
+    review::Outcome best = review::Outcome::deny;
+    for (const auto& test : tests)
+      for (const review::Login& login : person.logins) best = std::max(best, test(login));
+    const bool is_kept = person.who == KnownPerson::Who::user && best == review::Outcome::allow;
+    may_lack_members |= !is_kept && best != review::Outcome::deny;
+    return !is_kept;
   });
+  return may_lack_members;
 }
 
-// For a team it has only that team's roles.
+// For a team it has no roles or models that only other teams have.
 std::vector<review::Resource> resources_for(const AccessRules& rules, const std::string& team) {
   std::vector<review::Resource> resources = all_resources(rules);
   if (team.empty()) return resources;
-  for (review::Resource& one : resources)
+  for (review::Resource& one : resources) {
     if (one.kind == review::Kind::role)
       std::erase_if(one.parts, [&team](const auto& part) { return part != team; });
+    if (one.parts_for_team) one.parts = one.parts_for_team(team);
+  }
   std::erase_if(resources,
                 [](const auto& one) { return one.kind == review::Kind::role && one.parts.empty(); });
   return resources;
@@ -68,6 +71,17 @@ review::Names parts_meant_by(const review::Resource& resource, const std::string
   return {asked, other};
 }
 
+Result<review::Names> parts_asked_for(const review::Resource& resource, const std::string& asked) {
+  if (asked.empty()) return review::Names(resource.parts.begin(), resource.parts.end());
+  if (!resource.parts.contains(asked)) {
+    if (resource.kind == review::Kind::role || resource.kind == review::Kind::client)
+      return Error(Code::not_found, resource.name + " has no part " + printable(asked));
+    if (resource.kind == review::Kind::app && !review::is_request(asked))
+      return Error(Code::invalid, "the part of an app is a path such as /admin, or a method and a path");
+  }
+  return parts_meant_by(resource, asked);
+}
+
 }  // namespace
 
 Result<std::unique_ptr<AccessTable>> AccessTable::open(const PeopleSources& sources, AccessRules rules,
@@ -76,22 +90,20 @@ Result<std::unique_ptr<AccessTable>> AccessTable::open(const PeopleSources& sour
   table->rules_ = std::move(rules);
   const gateway::Routes& routes = *table->rules_.routes;
   const std::vector<review::Resource> resources = resources_for(table->rules_, question.team);
+  std::optional<Error>
+      misfit;  // things of several kinds may have one name, such as an app and the role admin
   for (const review::Resource& one : resources) {
     if ((!question.kind.empty() && question.kind != name_of(one.kind)) ||
         (!question.name.empty() && question.name != one.name))
       continue;
-    review::Names parts(one.parts.begin(), one.parts.end());
-    if (!question.part.empty()) {
-      const bool takes_any = one.kind != review::Kind::role && one.kind != review::Kind::client;
-      if (!takes_any && !one.parts.contains(question.part))
-        return Error(Code::not_found, one.name + " has no part " + printable(question.part));
-      if (one.kind == review::Kind::app && !one.parts.contains(question.part) &&
-          !review::is_request(question.part))
-        return Error(Code::invalid, "the part of an app is a path such as /admin, or a method and a path");
-      parts = parts_meant_by(one, question.part);
+    const Result<review::Names> parts = parts_asked_for(one, question.part);
+    if (parts) {
+      table->columns_.push_back({one.kind, one.name, *parts, one.judge_of(*parts)});
+    } else if (!misfit) {
+      misfit = parts.error();
     }
-    table->columns_.push_back({one.kind, one.name, parts, one.judge_of(parts)});
   }
+  if (table->columns_.empty() && misfit) return *misfit;
   if (table->columns_.empty() && !question.name.empty())
     return Error(Code::not_found, "nothing that people use has the name " + printable(question.name));
   if (!question.connector.empty() &&
@@ -103,7 +115,12 @@ Result<std::unique_ptr<AccessTable>> AccessTable::open(const PeopleSources& sour
   const std::string user = identity::ldap::fold_case(question.user);
   std::erase_if(people,
                 [&](const KnownPerson& one) { return !is_asked_about(one, question.connector, user); });
-  if (!question.team.empty()) keep_members(people, resources, question.team);
+  // For a question about one user, that row would tell a lead whom Kith knows.
+  if (!question.team.empty() && keep_members(people, resources, question.team) && user.empty()) {
+    KnownPerson& others = people.emplace_back();
+    others.who = KnownPerson::Who::unseen;
+    others.position.assign(1, static_cast<char>(others.who));
+  }
   if (people.empty() && !user.empty())
     return Error(Code::not_found, "no user is known as " + printable(question.user));
   std::erase_if(people, [&question](const KnownPerson& one) { return one.position <= question.after; });
@@ -112,6 +129,9 @@ Result<std::unique_ptr<AccessTable>> AccessTable::open(const PeopleSources& sour
 
 const std::string& AccessTable::read_person(const std::function<void(const AccessRow&)>& visit) {
   const KnownPerson& person = people_[next_++];
+  if (person.who == KnownPerson::Who::unseen && person.connector.empty())
+    visit({name_of(person.who), "", "", "", "", "", "", "", "unknown",
+           "more people may belong to the team: Kith does not know all that decides it"});
   for (const Column& column : columns_) {
     std::vector<review::Answer> answers = answers_for(person, column.judge, column.parts.size());
     for (size_t i = 0; i < answers.size(); ++i) {
