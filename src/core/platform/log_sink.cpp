@@ -190,13 +190,13 @@ class LineSink final : public LineLog, public std::enable_shared_from_this<LineS
   // The time as text, which many lines of a busy thread have in common.
   const std::string& time_text(const Style& how) const {
     struct Last {
-      const Style* how = nullptr;
+      std::string layout;  // not the style's address, which a later sink may get
       int64_t ms = 0;
       std::string text;
     };
     static thread_local Last last;
     const int64_t ms = unix_ms(wall_now_here());
-    if (last.how != &how) last = {&how, ms, format_time(how.layout, from_unix_ms(ms))};
+    if (last.layout != how.layout) last = {how.layout, ms, format_time(how.layout, from_unix_ms(ms))};
     if (last.ms != ms) move_time(last.text, how.layout, from_unix_ms(last.ms), from_unix_ms(ms));
     last.ms = ms;
     return last.text;
