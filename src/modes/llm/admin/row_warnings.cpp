@@ -10,6 +10,7 @@
 #include "modes/llm/admin/budget_survey.h"
 #include "modes/llm/config.h"
 #include "modes/llm/factory.h"
+#include "modes/llm/personal/app_callers.h"
 #include "modes/llm/routing/plan.h"
 #include "modes/llm/rows/budgets.h"
 #include "modes/llm/rows/kinds.h"
@@ -46,6 +47,12 @@ bool may_cover_people(const LlmConfig& llm, std::string_view path) {
   return llm.self_service.enabled && std::ranges::any_of(llm.self_service.terms, [&](const KeyTerms& terms) {
            return may_lead_there(terms.user_path) || (terms.user_path.parts.empty() && !terms.teams.empty());
          });
+}
+
+bool covers_an_app(const gateway::GatewayConfig& config, std::string_view path) {
+  return std::ranges::any_of(config.apps, [path](const gateway::AppConfig& app) {
+    return gateway::find_acts_as_user(app) != nullptr && is_within_path(path_of_app(app.name), path);
+  });
 }
 
 std::string type_of_provider(const admin::Draft& draft, const LlmConfig& llm, const std::string& name) {
@@ -151,7 +158,8 @@ void warn_of_budget(admin::Draft& draft) {
         "a path has no wildcards, so this budget covers only the path " + printable(path) +
             " as it is written. Put it on " + printable(*meant) +
             ", which covers all paths below it, and add per_key:=true if each key is to have the amount");
-  } else if (llm != nullptr && !may_cover_people(*llm, path) && !draft.rows.find(kTeamKind, path)) {
+  } else if (llm != nullptr && !may_cover_people(*llm, path) && !covers_an_app(draft.routes->config, path) &&
+             !draft.rows.find(kTeamKind, path)) {
     add_warning(draft, "this budget covers no auth key yet: none of its tenant has a user path within " +
                            printable(path));
   }
