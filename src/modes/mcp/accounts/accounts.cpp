@@ -113,13 +113,14 @@ Accounts::Accounts(const gateway::Services& node)
   store.move_with(gateway::Sealer(node.cookie_keys, kAccountPurpose, node.ports.entropy), sealer);
 }
 
-void Accounts::note(const AccountOwner& owner, const App& app, std::string_view event,
-                    std::string_view error) const {
+void Accounts::note(const AccountOwner& owner, const App& app, std::string_view event, std::string_view error,
+                    std::string_view acting_app) const {
   log_.write(event == "failed" || event == "short-lived" ? Level::warn : Level::info, "mcp account",
              {{"event", event},
               {"app", app.name},
               {"connector", owner.connector},
               {"user_id", owner.subject},
+              {"acting_app", acting_app},
               {"error", error}});
   node_.metrics
       ->counter("mcp_account_events_total", "What happened to users' own accounts at MCP servers.",

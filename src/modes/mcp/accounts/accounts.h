@@ -41,8 +41,8 @@ class Accounts {
   runtime::Task<Result<WallTime>> connection_time(const AccountOwner& owner, const App& app,
                                                   std::string_view acting_app);
   // For the log and the metric. event: a constant.
-  void note(const AccountOwner& owner, const App& app, std::string_view event,
-            std::string_view error = {}) const;
+  void note(const AccountOwner& owner, const App& app, std::string_view event, std::string_view error = {},
+            std::string_view acting_app = {}) const;
   // Notes that the server has refused the user's token, and gives the error for it.
   Error note_refused(const AccountOwner& owner, const App& app, AccountProblem problem) const;
 

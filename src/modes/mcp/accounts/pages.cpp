@@ -196,7 +196,7 @@ class AccountPage {
     std::erase(account->allowed_apps, name);
     if (is_given) account->allowed_apps.push_back(name);
     KITH_CO_TRY_VOID(co_await accounts_.store.update(record, app_, *account, accounts_.sealer));
-    accounts_.note(owner_, app_, is_given ? "allowed" : "withdrawn");
+    accounts_.note(owner_, app_, is_given ? "allowed" : "withdrawn", {}, name);
     co_await done(is_given ? "Allowed" : "Withdrawn", "You can close this page.");
     co_return Result<void>();
   }
@@ -311,7 +311,7 @@ class AccountPage {
     if (!account.is_open_to(acting_app_)) account.allowed_apps.push_back(acting_app_);
     account.connected = services_.loop.wall_now();
     KITH_CO_TRY_VOID(co_await accounts_.store.connect(owner_, app_, account, accounts_.sealer));
-    accounts_.note(owner_, app_, "connected");
+    accounts_.note(owner_, app_, "connected", {}, acting_app_);
     if (account.refresh_token.empty() && account.expires != WallTime::max()) {
       accounts_.note(owner_, app_, "short-lived",
                      "there is no refresh token, so the account expires at " +

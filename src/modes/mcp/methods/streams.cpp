@@ -129,13 +129,13 @@ class Follower {
     if (!std::exchange(has_opened_, true) && --feed_.opening_count == 0) feed_.outbox->wake();
   }
 
-  // When the user connected the account that they have at the server. Zero without one.
+  // When the user connected the account that they have at the server. Zero without one, or without
+  // their consent for the application.
   [[gnu::noinline]] Task<Result<WallTime>> present_account() {
     const std::optional<AccountOwner> owner = owner_of(*call_.principal);
     if (!owner || !app_.settings.outbound.is_per_user()) co_return WallTime();
-    KITH_CO_TRY(const AccountRecord record,
-                co_await call_.services.credentials.accounts.store.find(*owner, app_));
-    co_return record.connected;
+    co_return co_await call_.services.credentials.accounts.connection_time(*owner, app_,
+                                                                           call_.principal->acting_app());
   }
 
   // Not inlined, or an idle stream would keep its frame. So are the other steps that take a moment.
