@@ -113,10 +113,12 @@ bool is_start_in_loop(const RequestContext& context) {
 
 // The proxy passes on every path of the login host and of a proxied app, so a question there may be a
 // browser's own.
-bool is_at_public_host(const RequestContext& context) {
-  const std::string& host = context.request().host;
-  return iequals(gateway::host_name(host), context.routes.login_host) ||
-         (context.app != nullptr && !is_forward_auth(context.app->config) && context.routes.names_host(host));
+bool is_at_public_host(const RequestContext& context, const HostNames& guarded_hosts) {
+  const std::string host = lower(gateway::host_name(context.request().host));
+  if (iequals(host, context.routes.login_host)) return true;
+  const bool is_guarded =
+      context.app != nullptr ? is_forward_auth(context.app->config) : guarded_hosts.contains(host);
+  return !is_guarded && context.routes.names_host(context.request().host);
 }
 
 class ForwardAuth final : public gateway::Mode {
@@ -188,7 +190,7 @@ std::optional<runtime::Task<void>> ForwardAuth::intercept(RequestContext& contex
 
 std::optional<runtime::Task<void>> ForwardAuth::take_original(RequestContext& context,
                                                               const Endpoint& endpoint) {
-  const bool is_public = is_at_public_host(context);
+  const bool is_public = is_at_public_host(context, app_hosts_);
   context.app = nullptr;
   if (!context.client.peer_trusted)
     return refuse(context, "untrusted proxy", "the address that asks is not in http.trustedProxies");
