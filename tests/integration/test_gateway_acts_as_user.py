@@ -2,6 +2,7 @@
 
 import http.client
 import json
+import re
 import subprocess
 
 from acting_scene import CLAUDE, EVERY_TOOL, LARGE, LIST, MINI, ActingTest
@@ -9,12 +10,21 @@ from harness import journey_files, mcp, oidc
 from harness.admin import Api
 from harness.clock import ShiftedClock
 from harness.mcp_server import LEGACY
-from harness.mock_provider import WELL_KNOWN
+from harness.mock_provider import WELL_KNOWN, MockProvider
 from harness.model_gateway import simple_request
 from harness.policies import send
 from harness.testing import ProcessTest, program, seen_headers
 from test_mcp_accounts import link_in
 
+REGO = """package orchestrator
+default result["allowed"] := false
+headers := input.request.http.headers
+claims := io.jwt.decode(trim_prefix(headers.Authorization, "Bearer "))[1]
+barred if "contractors" in claims.groups
+barred if endswith(headers["X-Route"], "outside")
+barred if { some value in headers; regex.match("ut_kith_[A-Za-z0-9_-]{64}", value) }
+result["allowed"] if not barred
+"""
 SCRIPT = {"Accept": "application/json", "X-Requested-With": "tests"}
 
 
@@ -98,8 +108,25 @@ class InACluster(ActingTest):
         self.assertEqual([one.text("notes_whoami") for one in (chat, self.tools(of_later))], [person.name] * 2)
         self.assertIn("has to let this application", self.tools(self.token_of(person, "paying")).text("notes_whoami"))
         self.assertIn("Withdrawn", oidc.submit(person, person.get(link)).text)
+        for event in ("allowed", "withdrawn"):
+            self.await_true(lambda: re.search(f"{event}.*acting_app.{{1,3}}chat", self.node.process.log_text()))
         self.await_true(lambda: "has to let this application" in chat.text("notes_whoami"))
         self.assertEqual(agent.text("notes_whoami"), person.name)
+
+
+class WithPoliciesForOthers(ActingTest):
+    @classmethod
+    def prepare(cls):
+        idp = MockProvider(cls.run_.ports.next())
+        cls.addClassCleanup(idp.close)
+        corp = idp.realm("corp").connector("corp", cls.node.origin, bearerTokens={"audiences": ["models"]})
+        policy = {"location": "/", "authentication": {"idps": ["corp"]}, "authorization": in_group("ai", "corp")}
+        cls.node.add({"connectors": [corp], "llm": {"policies": [policy]}})
+
+    def test_a_user_of_a_connector_that_no_policy_names_gets_no_model(self):
+        refused = self.ask(self.person("ai").token)
+        self.assertEqual(refused.status, 403)
+        self.assertIn(b"llm.policies", refused.body)
 
 
 class AtOneNode(ActingTest):
@@ -121,6 +148,14 @@ class AtOneNode(ActingTest):
             {**long, "actsAsUser": {"mcpServers": ["builds"]}},
             cls.app("devs", allow={"groups": ["dev"]}, actsAsUser={"models": ["*"]}),
             mcp.proxy_app("builds", cls.ledger.url, for_devs, told, price=0.25),
+            cls.app("wide", actsAsUser={"mcpServers": ["rego"]}),
+            mcp.proxy_app("rego", cls.ledger.url, {"opa": {"name": "p", "rego": REGO}}),
+            {
+                "name": "part",
+                "routePatterns": ["part.localhost/only"],
+                "upstream": cls.upstream.url,
+                "allow": "everyone",
+            },
             {**asked, "host": "asked.localhost", "actsAsUser": LIST},
             {**asked, "host": "plain.localhost"},
             {
@@ -156,6 +191,45 @@ class AtOneNode(ActingTest):
             self.assertNotIn("builds_list", self.tools(token).tools())
             self.tools(token).send("tools/call", name="builds_list", arguments={}).all()
         self.assertEqual(len(self.ledger.seen("tools/call")), len(calls))
+
+    def test_rego_sees_the_users_claims_and_all_of_the_headers_but_the_token(self):
+        def is_allowed(token, **headers):
+            return "done" in str(self.tools(token).send("tools/call", headers, name="rego_list", arguments={}).all())
+
+        dev, contractor = (self.token_of(self.person(group), "wide") for group in ("dev", "contractors"))
+        self.assertEqual((is_allowed(dev), is_allowed(contractor)), (True, False))
+        self.assertTrue(is_allowed(dev, **{"X-Route": f"{dev}, inside"}))
+        for hiding in (dev, "ut_kith_"):
+            self.assertFalse(is_allowed(dev, **{"X-Route": f"{hiding}, outside"}))
+
+    def test_an_open_stream_passes_nothing_on_from_an_account_once_the_consent_is_withdrawn(self):
+        person = self.person("dev")
+        asked = self.tools(person.token).text("notes_whoami")
+        self.connect(person, asked)
+        tools, known = self.tools(person.token, LEGACY), set(self.notes.streams)
+        tools.text("notes_whoami")
+        tools.text("ledger_list")
+        events = tools.http("GET")
+        self.addCleanup(events.close)
+        (stream,) = self.await_true(lambda: set(self.notes.streams) - known)
+
+        def say(text):
+            stream.put({"method": "notifications/message", "params": {"level": "error", "data": text}})
+
+        def next_text():
+            return next(one for one in iter(events.next, None) if "data" in one.get("params", {}))["params"]["data"]
+
+        say("before")
+        self.assertEqual(next_text(), "before")
+        self.assertIn("Withdrawn", oidc.submit(person, person.get(link_in(asked)), action="withdraw").text)
+
+        def has_ended():
+            say("after")
+            return stream not in self.notes.streams
+
+        self.await_true(has_ended)
+        self.ledger.broadcast("message", level="error", data="of another server")
+        self.assertEqual(next_text(), "of another server")
 
     def test_records_name_both_and_no_peer_or_log_gets_the_token(self):
         person = self.person("dev")
@@ -292,7 +366,7 @@ class AtOneNode(ActingTest):
         person = self.person("dev")
         self.assertEqual(self.statuses(self.question(person, "asked")[1]), (200, 200))
         self.assertEqual(self.question(person, "asked", source="127.0.0.2"), (403, None))
-        for public in ("localhost", "wiki.localhost"):
+        for public in ("localhost", "wiki.localhost", "part.localhost"):
             self.assertEqual(self.question(person, "asked", asked_at=public), (200, ""))
         self.assertEqual(self.question(person, "asked", X_Kith_Token="forged"), (403, None))
         self.assertEqual(self.question(person, "plain", X_Kith_Token="theirs"), (200, None))

@@ -1,5 +1,6 @@
 #include "gateway/policy/opa.h"
 
+#include <algorithm>
 #include <boost/json/serialize.hpp>
 
 #include "base/credential_prefixes.h"
@@ -18,6 +19,18 @@ namespace {
 
 constexpr size_t kMaxOpaResponse = 256 << 10;
 constexpr size_t kMaxExternalMessage = 4096;
+constexpr size_t kMinSealedAppToken = 64;  // a shorter word that has the prefix is somebody's own text
+
+// An OPA server may log its input. The rest of the header stays, or a client could hide what a proxy adds.
+void erase_app_tokens(json::string& text) {
+  const auto is_base64url = [](char c) { return is_letter_or_digit(c) || c == '-' || c == '_'; };
+  for (size_t at = 0; (at = text.find(kAppTokenPrefix, at)) != json::string::npos;) {
+    at += kAppTokenPrefix.size();
+    const char* const first = text.data() + at;
+    const auto size = static_cast<size_t>(std::find_if_not(first, text.cend(), is_base64url) - first);
+    if (size >= kMinSealedAppToken) text.erase(at, size);
+  }
+}
 constexpr std::string_view kResultPath = "/v1/data/orchestrator/result";
 
 // nullopt: undefined.
@@ -112,12 +125,11 @@ json::object opa_http_input(const RequestContext& context) {
   json::object headers(request.headers.size());
   for (const http::Header& header : request.headers) {
     if (header.is("Cookie")) continue;
-    // An OPA server may log its input.
-    if (header.value.find(kAppTokenPrefix) != std::string_view::npos) continue;
     const auto [place, is_first] = headers.emplace(canonical_header_name(header.name), json::string());
     json::string& joined = place->value().get_string().append(is_first ? "" : ", ");
     joined.append(is_all_ascii(header.value) ? header.value
                                              : std::string_view(config::as_utf8(header.value)));
+    erase_app_tokens(joined);
   }
   json::object input(4);
   input["method"] = request.method;

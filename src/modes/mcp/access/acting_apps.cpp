@@ -1,5 +1,8 @@
 #include "modes/mcp/access/acting_apps.h"
 
+#include <boost/json/serialize.hpp>
+
+#include "base/bytes.h"
 #include "identity/group_mapping.h"
 #include "identity/own_users.h"
 #include "identity/users.h"
@@ -46,6 +49,12 @@ gateway::IssuedToken as_issued_token(gateway::ActingUser acting, const std::stri
   issued.servers = acting.list->servers;
   issued.user = std::move(user);
   return issued;
+}
+
+std::string as_unsigned_jwt(const json::object& claims) {
+  const std::string_view header = R"({"alg":"none"})";
+  const std::string payload = json::serialize(claims);
+  return base64url(as_bytes(header)) + "." + base64url(as_bytes(payload)) + ".";
 }
 
 bool has_other_list(const gateway::Routes& routes, std::string_view app,

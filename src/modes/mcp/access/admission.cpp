@@ -6,6 +6,7 @@
 #include "base/in_words.h"
 #include "gateway/policy/opa_input.h"
 #include "identity/jose/strict_json.h"
+#include "modes/mcp/access/acting_apps.h"
 #include "modes/mcp/access/rego_approval.h"
 
 namespace kith::modes::mcp {
@@ -34,7 +35,12 @@ std::string_view method_for_policy(const Call& call, const Target& target) {
 
 json::object http_for_policy(const Call& call, const gateway::OpaConfig& opa) {
   if (!gateway::may_read_input(opa, {"request", "http"})) return {};
-  return call.context != nullptr ? gateway::opa_http_input(*call.context) : json::object(call.http_input);
+  json::object http =
+      call.context != nullptr ? gateway::opa_http_input(*call.context) : json::object(call.http_input);
+  // Policies read claims from the header too, and one that denies by a claim has to find it.
+  if (call.principal->of_app && http.contains("headers"))
+    http["headers"].as_object()["Authorization"] = "Bearer " + as_unsigned_jwt(call.principal->claims);
+  return http;
 }
 
 CountLimit count_limit(const Call& call, const CallLimitConfig& config, std::string_view owner,
