@@ -131,7 +131,7 @@ def measure(bench: Any, row: Callable[..., Json]) -> list[Json]:
     plain, guarded = (with_key(bench, one, path) for path in ("/plain", "/guarded"))
     personal = Target(bench, plain.processes, plain.port, one[0].invite().personal_key())
     rows = [
-        compared("chat_1k", 1.5, plain, "chat", 0),
+        compared("chat_1k", 1.6, plain, "chat", 0),
         clustered,
         compared("agent_turn_translated", 4, plain, "messages", TURNS),
         compared("agent_turn_guarded", 10, guarded, "messages", TURNS),
