@@ -103,6 +103,8 @@ def narrowed(row: str) -> str:
         value = re.sub(note, "", value)
     for phrase, name in TYPES.items():
         value = re.sub(phrase, name, value)
+    # JSON's serializer writes the number 1.0 as 1E0.
+    default = re.sub(r"(?<=`)-?[\d.]+E-?\d+(?=`)", lambda found: f"{float(found[0]):g}", default)
     if default:
         value += f"<br>**{default}**" if default.startswith("required") else f"<br>Default: {default}"
     return f"{key} | {value} | {meaning}"
