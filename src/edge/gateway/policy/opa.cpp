@@ -19,6 +19,7 @@ namespace {
 
 constexpr size_t kMaxOpaResponse = 256 << 10;
 constexpr size_t kMaxExternalMessage = 4096;
+constexpr std::string_view kResultPath = "/v1/data/orchestrator/result";
 constexpr size_t kMinSealedAppToken = 64;  // a shorter word that has the prefix is somebody's own text
 
 // An OPA server may log its input. The rest of the header stays, or a client could hide what a proxy adds.
@@ -31,7 +32,6 @@ void erase_app_tokens(json::string& text) {
     if (size >= kMinSealedAppToken) text.erase(at, size);
   }
 }
-constexpr std::string_view kResultPath = "/v1/data/orchestrator/result";
 
 // nullopt: undefined.
 using OpaResult = Result<std::optional<json::value>>;

@@ -66,14 +66,17 @@ bool ActingRules::has_policies(const identity::Identity& who) const {
   });
 }
 
-bool ActingRules::has_any_rules() const { return config.self_service.enabled || !llm.config.policies.empty(); }
+bool ActingRules::has_any_rules() const {
+  return config.self_service.enabled || !llm.config.policies.empty();
+}
 
 // The terms of personal keys decide, and then the policies for bearer tokens. Where there are neither, the
 // app's list is the operator's only word.
 Result<Caller> ActingRules::caller_of(const identity::Identity& who, const http::RequestHead& request,
                                       WallTime now) const {
   const SelfServiceConfig& service = config.self_service;
-  Error refusal(Code::denied, "No rule gives you access to models (llm.selfService, llm.policies).", Side::client);
+  Error refusal(Code::denied, "No rule gives you access to models (llm.selfService, llm.policies).",
+                Side::client);
   const bool is_under_terms = has_terms(who);
   if (is_under_terms) {
     Result<Person> person = person_of(service, who, rows, now);

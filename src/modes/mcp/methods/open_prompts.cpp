@@ -41,7 +41,7 @@ Task<bool> is_step_done(Services& services, const AwaitedStep& step) {
   if (app == nullptr) co_return true;
   const Result<WallTime> connected =
       co_await services.credentials.accounts.connection_time(step.owner, *app, step.acting_app);
-  co_return connected&&* connected != step.connected;
+  co_return connected.value_or(step.connected) != step.connected;
 }
 
 std::string completion_frame(std::string_view elicitation_id) {

@@ -90,8 +90,8 @@ Result<std::unique_ptr<AccessTable>> AccessTable::open(const PeopleSources& sour
   table->rules_ = std::move(rules);
   const gateway::Routes& routes = *table->rules_.routes;
   const std::vector<review::Resource> resources = resources_for(table->rules_, question.team);
-  std::optional<Error>
-      misfit;  // things of several kinds may have one name, such as an app and the role admin
+  // Things of several kinds may have one name, such as an app and the role admin.
+  std::optional<Error> misfit;
   for (const review::Resource& one : resources) {
     if ((!question.kind.empty() && question.kind != name_of(one.kind)) ||
         (!question.name.empty() && question.name != one.name))
