@@ -275,6 +275,7 @@ class SingleNode(unittest.TestCase):
         for words, status, message in [
             (["model-pricing", "get", "cli/model"], 1, "there is no price cli/model"),
             (["aliases", "put", "a", "target=m"], 1, "target: unknown field"),
+            (["model-pricing", "put", "cli/model", "cache_read_per_mtok:=1"], 1, "cached_input_per_mtok"),
             (["aliases", "put"], 2, "put needs an id"),
         ]:
             done = self.node.command("admin", *words)

@@ -107,8 +107,11 @@ FieldError unknown_field(const json::object& properties, std::string_view name, 
   std::vector<std::string_view> known;
   for (const auto& property : properties) known.push_back(property.key());
   const auto near = nearest(name.substr(0, 64), known);
-  if (near) return {std::move(path), "unknown field, did you mean " + std::string(*near) + "?"};
-  std::string message = "unknown field; the fields are";
+  std::string message = near ? "unknown field, did you mean " + std::string(*near) + "?" : "unknown field;";
+  // Long names share so many letters that the nearest can mean the opposite, as cache_write for cache_read.
+  constexpr size_t kMaxSurelyGuessedBytes = 15;
+  if (near && name.size() <= kMaxSurelyGuessedBytes) return {std::move(path), std::move(message)};
+  message += near ? " The fields are" : " the fields are";
   for (const std::string_view one : known) message.append(one == known.front() ? " " : ", ").append(one);
   return {std::move(path), std::move(message)};
 }
