@@ -132,7 +132,7 @@ class AtACluster(account.WithKeys, recheck.Directory):
             return json.loads(self.provider.command("admin", "personal-budgets", *words))
 
         self.assertEqual([(one["period"], one["spent"]) for one in budgets("get", "corp:spender")], [("monthly", 0.03)])
-        self.assertEqual(self.admin.send("POST", "/personal-budgets/spender/reset").status, 404)
+        self.assertEqual(self.admin.send("POST", "/personal-budgets/spendr/reset").status, 404)
         self.assertTrue(budgets("reset", "corp:spender")["confirmed"])
         self.assertEqual(self.admin.send("GET", "/personal-budgets/corp%3Aspender").status, 404)
         self.assertEqual(self.call(token, node).status, 200)
@@ -167,7 +167,7 @@ class AtACluster(account.WithKeys, recheck.Directory):
 
     def test_an_amount_for_a_person_is_checked(self):
         for user, body, param in (
-            ("alice", {"amount": 1}, "id"),
+            ("typo", {"amount": 1}, "id"),
             ("corp%3A", {"amount": 1}, "id"),
             ("corp%3Aalice", {"amount": -1}, "amount"),
             ("corp%3Aalice", {}, "amount"),

@@ -189,7 +189,7 @@ const admin::Extension& admin_extension() {
       .attach = attach,
       .audit_log = &audit_log(),
       .alarms = gateway_alarms(),
-      .other_resources = {"prices", "personal-keys", "personal-budgets", "usage"},
+      .other_resources = {"prices", "personal-keys", "personal-budgets", "personal-spending", "usage"},
       .actions = kActions,
       .changed_rows = rows_changed_by_releases(),
       .newer_rows = rows_added_by_releases(),

@@ -684,7 +684,7 @@ paths:
   /personal-spending/{id}:
     get:
       operationId: getPersonalSpending
-      summary: The budgets of CONNECTOR:SUBJECT, and their usage in 30 days. Without access to models, `user_path` is null.
+      summary: The budgets of a user, by name, address or CONNECTOR:SUBJECT, and their usage in 30 days. Without access to models, `user_path` is null.
       x-role: viewer
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -743,7 +743,7 @@ paths:
         default: {$ref: "#/components/responses/Error"}
     get:
       operationId: getPersonalBudgets
-      summary: What a person, named as CONNECTOR:SUBJECT, has spent of their own budget.
+      summary: What a person, by name, address or CONNECTOR:SUBJECT, has spent of their own budget.
       x-role: viewer
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -1708,6 +1708,7 @@ components:
     PersonalSpending:
       type: object
       properties:
+        user: {type: string, description: "Whom the name stood for, as CONNECTOR:SUBJECT."}
         period: {type: string}
         spent: {type: number, description: In dollars.}
         period_end: {type: string}
@@ -1725,6 +1726,7 @@ components:
     PersonalChange:
       type: object
       properties:
+        user: {type: string, description: "Only for a budget. Whom the name stood for, as CONNECTOR:SUBJECT."}
         confirmed: {type: boolean}
         waiting_for: {$ref: "#/components/schemas/WaitingFor"}
     BudgetsReset:

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "admin/access/known_users.h"
+#include "admin/grant_control.h"
 #include "base/text.h"
 #include "base/text_search.h"
 #include "base/utf8.h"
@@ -17,12 +18,16 @@
 #include "modes/llm/rows/refunds.h"
 #include "modes/llm/usage/limit_status.h"
 #include "modes/llm/usage/totals.h"
+#include "state/stores.h"
 
 namespace kith::modes::llm {
 namespace {
 
 constexpr int64_t kPersonalKeyPage = 200, kMaxPersonalKeyPage = 2000;
 constexpr size_t kMaxPersonNameBytes = 1024;  // a longer one fits no user path
+constexpr size_t kMaxNamesakesNamed = 10;     // so that the refusal stays readable
+
+using PersonalHandler = runtime::Task<ControlReply> (*)(Metering&, ControlRequest);
 
 std::string user_of_owner(const state::Rows& all, std::string_view owner) {
   const rows::RowPtr row = all.find(kPersonalKeyKind, KeyHolder::id_of(owner));
@@ -103,6 +108,7 @@ runtime::Task<json::array> count_personal_spending(Metering& meter, std::string 
     const metering::QuotaTable::Totals counted = meter.quotas().table().totals(windows[i]);
     if (counted.claimed == 0) continue;
     json::object entry;
+    entry["user"] = user;
     entry["period"] = kAllowancePeriods[i];
     entry["spent"] = to_dollars(refunds.of(windows[i]).spent_of(counted.used));
     entry["period_end"] = format_rfc3339(from_unix_ms(windows[i].ends_ms));
@@ -110,6 +116,58 @@ runtime::Task<json::array> count_personal_spending(Metering& meter, std::string 
     counts.emplace_back(std::move(entry));
   }
   co_return counts;
+}
+
+// name: CONNECTOR:SUBJECT
+std::optional<admin::KnownUsers::Maker> recorded_user(const ControlPlane& plane, std::string_view name) {
+  const size_t colon = name.find(':');
+  if (colon == std::string_view::npos) return std::nullopt;
+  return plane.users()->maker(name.substr(0, colon), name.substr(colon + 1));
+}
+
+Error name_of_several(const ControlPlane& plane, const std::string& name, const admin::Subjects& users) {
+  std::string words = "several users go by " + printable(name) + "; name one as";
+  size_t count = 0;
+  for (const auto& [connector, subject] : users) {
+    if (count == kMaxNamesakesNamed) break;
+    const std::string exact = std::string(connector).append(":").append(subject);
+    const json::object user = plane.users()->named_in(exact);
+    words.append(count++ == 0 ? " " : " or ").append(printable(exact));
+    if (const std::string_view own = find_string(user, "username"); !own.empty() && own != subject)
+      words.append(" (").append(printable(own)).append(")");
+  }
+  return Error(Code::conflict, std::move(words), Side::client);
+}
+
+// The CONNECTOR:SUBJECT of a user's name or address, with or without CONNECTOR: before it. What names nobody
+// stays as it is, since a caller who has only tokens has no record.
+runtime::Task<Result<std::string>> counted_name_of(Metering& meter, std::string name) {
+  const ControlPlane& plane = meter.plane();
+  if (name.size() > kMaxPersonNameBytes || !is_utf8(name)) co_return name;
+  if (recorded_user(plane, name) || plane.store().find(kPersonalKeyKind, own_amount_id(name))) co_return name;
+  const size_t colon = name.find(':');
+  const bool has_connector = colon != std::string::npos;
+  const admin::FindSubjects& find_subjects = *plane.routes()->stores->service<admin::FindSubjects>();
+  runtime::Task<admin::Subjects> finding =
+      find_subjects(name.substr(0, has_connector ? colon : 0), name.substr(has_connector ? colon + 1 : 0));
+  const admin::Subjects users = co_await std::move(finding);
+  if (users.empty()) co_return name;
+  auto counting = count_personal_spending(meter, name);
+  const json::array counts = co_await std::move(counting);
+  if (!counts.empty()) co_return name;
+  if (users.size() > 1) co_return name_of_several(plane, name, users);
+  co_return users.begin()->first + ":" + users.begin()->second;
+}
+
+runtime::Task<ControlReply> act_on_person(Metering& meter, PersonalHandler handler, ControlRequest request) {
+  auto naming = counted_name_of(meter, request.argument);
+  const Result<std::string> user = co_await std::move(naming);
+  if (!user) co_return failure_of(user.error());
+  request.argument = *user;
+  runtime::Task<ControlReply> handling = handler(meter, std::move(request));
+  ControlReply reply = co_await std::move(handling);
+  if (reply.status == 200 && reply.text.empty()) reply.body["user"] = *user;
+  co_return reply;
 }
 
 // By the claims that the user's keys go by, or else by those of their record.
@@ -141,11 +199,8 @@ std::optional<Person> find_person(const ControlPlane& plane, identity::Identity 
 }
 
 runtime::Task<ControlReply> show_personal_spending(Metering& meter, ControlRequest request) {
-  const std::string& name = request.argument;
-  const size_t colon = name.find(':');
-  const auto user = meter.plane().users()->maker(name.substr(0, colon), name.substr(colon + 1));
-  if (!user)
-    co_return control_failure(404, "there is no user " + printable(name) + ": name one as CONNECTOR:SUBJECT");
+  const auto user = recorded_user(meter.plane(), request.argument);
+  if (!user) co_return control_failure(404, "there is no user " + printable(request.argument));
   const std::optional<Person> person = find_person(meter.plane(), user->identity);
   ControlReply reply;
   reply.body["user_path"] = nullptr;
@@ -154,24 +209,24 @@ runtime::Task<ControlReply> show_personal_spending(Metering& meter, ControlReque
 }
 
 // Else a misspelt name would seem to have spent nothing, or to have been reset.
-ControlReply nothing_counted_for(const std::string& user) {
-  return control_failure(
-      404, "nothing is counted for " + printable(user) +
-               ": they have spent nothing in this period, or that is not their exact CONNECTOR:SUBJECT, "
-               "which `kith users show NAME` prints");
+ControlReply nothing_counted_for(const ControlPlane& plane, const std::string& user) {
+  const char* why = recorded_user(plane, user)
+                        ? ": they have spent nothing of a personal budget in this period"
+                        : ", and no user has this name or address";
+  return control_failure(404, "nothing is counted for " + printable(user) + why);
 }
 
 runtime::Task<ControlReply> show_personal_budgets(Metering& meter, ControlRequest request) {
   auto counting = count_personal_spending(meter, request.argument);
   const json::array counts = co_await std::move(counting);
-  if (counts.empty()) co_return nothing_counted_for(request.argument);
+  if (counts.empty()) co_return nothing_counted_for(meter.plane(), request.argument);
   co_return list_reply(counts);
 }
 
 runtime::Task<ControlReply> reset_personal_budgets(Metering& meter, ControlRequest request) {
   auto counting = count_personal_spending(meter, request.argument);
   const json::array counts = co_await std::move(counting);
-  if (counts.empty()) co_return nothing_counted_for(request.argument);
+  if (counts.empty()) co_return nothing_counted_for(meter.plane(), request.argument);
   ControlPlane& plane = meter.plane();
   std::string id = budget_reset_id(request.argument);
   const rows::RowPtr former = plane.store().table().find(kPersonalKeyKind, id).row;
@@ -202,7 +257,8 @@ runtime::Task<ControlReply> set_own_amount(Metering& meter, ControlRequest reque
   const size_t colon = user.find(':');
   if (colon == 0 || colon >= user.size() - 1 || user.empty() || user.size() > kMaxPersonNameBytes ||
       !is_utf8(user))
-    co_return field_failure(400, "id", "expected CONNECTOR:SUBJECT");
+    co_return field_failure(400, "id",
+                            "names no user: expected a user's name or address, or CONNECTOR:SUBJECT");
   json::object fields;
   if (auto error = read_checked_body(request, plane.spec(), "PersonalAmount", fields))
     co_return error->reply();
@@ -222,10 +278,15 @@ runtime::Task<ControlReply> set_own_amount(Metering& meter, ControlRequest reque
   ControlReply reply = co_await std::move(writing);
   if (reply.status != 200) co_return reply;
   for (const auto& field : fields) reply.body[field.key()] = field.value();
-  if (counts.empty())
-    reply.body["warnings"].emplace_array().emplace_back(
-        "nothing is counted for this name yet: the amount holds only for an exact CONNECTOR:SUBJECT whose "
-        "terms have a budget. `kith users show NAME` prints the subject");
+  if (!counts.empty()) co_return reply;
+  const auto recorded = recorded_user(plane, user);
+  const std::optional<Person> person = recorded ? find_person(plane, recorded->identity) : std::nullopt;
+  if (person && person->caller.budget) co_return reply;
+  reply.body["warnings"].emplace_array().emplace_back(
+      recorded
+          ? "the amount has no effect until the user has terms with a budget"
+          : "no user has this name, and nothing is counted for it yet: the amount holds only for an exact "
+            "CONNECTOR:SUBJECT whose terms have a budget");
   co_return reply;
 }
 
@@ -277,21 +338,28 @@ runtime::Task<json::object> describe_spending(Metering& meter, const Caller& cal
 }
 
 void serve_personal(RouteTable& table, Metering& meter) {
-  using Handler = runtime::Task<ControlReply> (*)(Metering&, ControlRequest);
-  const auto on = [&](std::string_view route, Handler handler, admin::RouteOptions options = {}) {
+  const auto on = [&](std::string_view route, PersonalHandler handler, admin::RouteOptions options = {}) {
     const auto action = [&meter, handler](ControlRequest request) {
       return handler(meter, std::move(request));
+    };
+    table.on(route, when_ready(meter.plane(), action), options);
+  };
+  const auto on_person = [&](std::string_view route, PersonalHandler handler,
+                             admin::RouteOptions options = {}) {
+    const auto action = [&meter, handler](ControlRequest request) {
+      return act_on_person(meter, handler, std::move(request));
     };
     table.on(route, when_ready(meter.plane(), action), options);
   };
   on("GET /v1/personal-keys", list_personal_keys);
   on("DELETE /v1/personal-keys/{id}", delete_personal_key, {.audits_itself = true});
   on("GET /v1/personal-budgets", list_own_amounts);
-  on("GET /v1/personal-spending/{id}", show_personal_spending);
-  on("PUT /v1/personal-budgets/{id}", set_own_amount, {.max_body_bytes = 1 << 10, .audits_itself = true});
-  on("DELETE /v1/personal-budgets/{id}", delete_own_amount, {.audits_itself = true});
-  on("GET /v1/personal-budgets/{id}", show_personal_budgets);
-  on("POST /v1/personal-budgets/{id}/reset", reset_personal_budgets, {.audits_itself = true});
+  on_person("GET /v1/personal-spending/{id}", show_personal_spending);
+  on_person("PUT /v1/personal-budgets/{id}", set_own_amount,
+            {.max_body_bytes = 1 << 10, .audits_itself = true});
+  on_person("DELETE /v1/personal-budgets/{id}", delete_own_amount, {.audits_itself = true});
+  on_person("GET /v1/personal-budgets/{id}", show_personal_budgets);
+  on_person("POST /v1/personal-budgets/{id}/reset", reset_personal_budgets, {.audits_itself = true});
 }
 
 }  // namespace kith::modes::llm

@@ -214,6 +214,8 @@ void Node::offer_services(state::Stores& stores) {
   services[typeid(identity::Users)] = static_cast<identity::Users*>(&users_->records);
   services[typeid(admin::KnownUsers)] = static_cast<admin::KnownUsers*>(&users_->records);
   services[typeid(users::UserControl)] = static_cast<users::UserControl*>(&*users_->control);
+  services[typeid(admin::FindSubjects)] = &stores.own(std::make_unique<admin::FindSubjects>(
+      std::bind_front(&users::UserAdmin::find_subjects, &*users_->control)));
   stores.set_rows(stores.rows(), std::move(services));
   stores.decorate_records([this](state::SessionStore& records) {
     return std::make_unique<users::WithoutDisabledUsers>(records, users_->disabled);

@@ -1,0 +1,63 @@
+"""The routes for a person's budget take the names that people know, and not only CONNECTOR:SUBJECT."""
+
+import json
+
+from acting_scene import ActingTest
+from harness.admin import quoted
+from harness.cluster import local_users
+from test_access_table import policy
+
+
+class ByName(ActingTest):
+    @classmethod
+    def prepare(cls):
+        terms = [{"authorization": {"allowAll": True}, "budget": {"amount": 5}}]
+        cls.node.add({"llm": {"selfService": {"enabled": True, "terms": terms}}})
+        guests = {
+            "name": "guests",
+            "type": "local",
+            "enabled": True,
+            "loginPath": "/.kith/guests",
+            "users": local_users(["ann"]),
+        }
+        door = {"name": "door", "type": "proxy", "routePatterns": ["door.localhost"], "upstream": cls.upstream.url}
+        door["policies"] = [policy("/", {"allowAll": True}, "guests")]
+        cls.node.add({"connectors": [guests], "apps": [door]})
+
+    def admin(self, *words):
+        return json.loads(self.node.command("admin", *words))
+
+    def exact(self, name):
+        return "staff:" + self.node.api.get(f"/users/{name}")["subject"]
+
+    def test_each_route_takes_a_name_and_says_whom_it_took(self):
+        person = self.person()
+        exact = self.exact(person.name)
+        self.assertNotEqual(exact, f"staff:{person.name}")
+        for amount, name in enumerate((person.name, f"staff:{person.name}", exact), 1):
+            put = self.admin("personal-budgets", "put", name, f"amount:={amount}")
+            self.assertEqual((put["user"], put.get("warnings")), (exact, None))
+            shown = self.admin("personal-spending", "get", name)
+            self.assertEqual((shown["user"], [one["amount"] for one in shown["budgets"]]), (exact, [amount]))
+        self.assertEqual(self.ask(person.token).status, 200)
+        self.assertEqual([one["user"] for one in self.admin("personal-budgets", "get", person.name)], [exact])
+        for action in ("reset", "delete"):
+            self.assertEqual(self.admin("personal-budgets", action, person.name)["user"], exact)
+
+    def test_an_invited_user_is_found_by_address_and_a_shared_name_is_refused(self):
+        self.node.command("users", "invite", "ann", "--email", "desk@example.test")
+        exact, path = self.exact("ann"), "/personal-budgets/" + quoted("desk@example.test")
+        self.assertEqual(self.node.api.call("PUT", path, {"amount": 1})["user"], exact)
+        guest = self.node.browser()
+        self.addCleanup(guest.close)
+        guest.name = "ann"
+        self.token_of(guest, "door")
+        refused = self.node.api.send("PUT", "/personal-budgets/ann", {"amount": 2})
+        words = f"several users go by ann; name one as guests:ann or {exact} (ann)"
+        self.assertEqual((refused.status, refused.json()["error"]["message"]), (409, words))
+        self.assertEqual(self.admin("personal-budgets", "delete", "staff:ann")["user"], exact)
+
+    def test_an_amount_for_an_unknown_subject_stays_within_reach_when_a_user_takes_the_name(self):
+        self.assertEqual(len(self.admin("personal-budgets", "put", "staff:late", "amount:=1")["warnings"]), 1)
+        self.node.command("users", "invite", "late")
+        self.assertEqual(self.admin("personal-budgets", "delete", "staff:late")["user"], "staff:late")
