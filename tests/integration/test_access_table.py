@@ -178,6 +178,16 @@ class Company(SharedClusterTest):
         self.assertEqual(lead.send("GET", "/access/changes").status, 403)
         self.assertEqual(self.session("zed").send("GET", "/access").status, 403)
 
+    def test_a_misspelt_name_leads_only_to_what_the_caller_may_see(self):
+        lead = self.session("lea")
+        seen = {one["name"] for one in lead.get("/access/resources")["resources"]}
+        names = {one["name"] for one in self.api.get("/access/resources")["resources"]}
+        self.assertLess(seen, names)
+        for name in names:
+            for api, is_told in ((self.api, True), (lead, name in seen)):
+                refusal = api.send("GET", f"/access?name={name}x").json()["error"]["message"]
+                self.assertEqual(refusal.endswith(f"did you mean {name}?"), is_told, refusal)
+
     def test_a_teams_pattern_has_a_column(self):
         path, team = f"/teams/{quoted('/team/alpha')}", {"operators": ["leads"]}
         self.addCleanup(self.api.call, "PUT", path, team | {"allowed_models": ["*"]})

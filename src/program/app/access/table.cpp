@@ -82,6 +82,36 @@ Result<review::Names> parts_asked_for(const review::Resource& resource, const st
   return parts_meant_by(resource, asked);
 }
 
+// A team learns only of what some member may use.
+std::set<std::string> names_in_sight(const PeopleSources& sources, const AccessRules& rules,
+                                     const AccessQuestion& question) {
+  std::set<std::string> names;
+  if (question.team.empty()) {
+    for (const review::Resource& one : all_resources(rules))
+      if (question.kind.empty() || question.kind == name_of(one.kind)) names.insert(one.name);
+    return names;
+  }
+  AccessQuestion wider;
+  wider.kind = question.kind;
+  wider.team = question.team;
+  const Result<std::unique_ptr<AccessTable>> table = AccessTable::open(sources, rules, wider);
+  while (table && !(*table)->is_done())
+    (*table)->read_person([&names](const AccessRow& row) {
+      const auto& [who, connector, subject, user, email, kind, name, part, outcome, note] = row;
+      if (!name.empty()) names.emplace(name);
+    });
+  return names;
+}
+
+// An app without a name is named after its host, of which people say the first label.
+Error unknown_resource(const std::string& asked, const std::set<std::string>& names) {
+  const auto host = names.lower_bound(asked + ".");
+  std::optional<std::string_view> meant = nearest(asked, {names.begin(), names.end()});
+  if (host != names.end() && host->starts_with(asked + ".")) meant = *host;
+  return Error(Code::not_found, "nothing that people use has the name " + printable(asked) +
+                                    (meant ? ", did you mean " + std::string(*meant) + "?" : ""));
+}
+
 }  // namespace
 
 Result<std::unique_ptr<AccessTable>> AccessTable::open(const PeopleSources& sources, AccessRules rules,
@@ -105,7 +135,7 @@ Result<std::unique_ptr<AccessTable>> AccessTable::open(const PeopleSources& sour
   }
   if (table->columns_.empty() && misfit) return *misfit;
   if (table->columns_.empty() && !question.name.empty())
-    return Error(Code::not_found, "nothing that people use has the name " + printable(question.name));
+    return unknown_resource(question.name, names_in_sight(sources, table->rules_, question));
   if (!question.connector.empty() &&
       identity::find_settings(routes.config.connectors, question.connector) == nullptr)
     return Error(Code::not_found, "there is no connector " + printable(question.connector));
