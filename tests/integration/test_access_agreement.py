@@ -101,6 +101,8 @@ class Series:
         report = self.dry_run(author)
         told = {}
         for change in report["changes"]:
+            if change["who"] == "app":
+                continue
             columns.add(column_of(change))
             people = [ANONYMOUS] if change["who"] == "anonymous" else map(person_of, change["users"])
             told |= {(person, column_of(change)): change["change"] for person in people}

@@ -40,14 +40,29 @@ class ThroughApps(ActingTest):
         acting = self.app("devs", allow={"groups": ["dev"]}, actsAsUser={"models": [LARGE], "mcpServers": ["builds"]})
         plain = {key: value for key, value in acting.items() if key != "actsAsUser"}
         self.change({"apps": [plain]})
-        gains = [f"{dev.name} gains the model {LARGE} (through the app devs)"]
+        gains = [f"the app devs gains the model {LARGE}", "the app devs gains the tools of builds"]
+        gains.append(f"{dev.name} gains the model {LARGE} (through the app devs)")
         self.assertEqual(self.change({"apps": [acting]}), gains)
         token = self.token_of(dev, "devs")
         self.assertEqual((self.ask(token, LARGE).status, self.tools(token).text("builds_list")), (200, "done"))
         self.assertEqual(self.cell(dev, "builds", "list"), ("allow", "through the app devs"))
         self.assertIsNone(self.cell(other, "llm", LARGE))
-        self.assertEqual(self.change({"apps": [plain]}), [f"{dev.name} loses the model {LARGE}"])
+        self.assertEqual(self.change({"apps": [plain]})[2:], [f"{dev.name} loses the model {LARGE}"])
         self.assertEqual(self.statuses(token), (401, 401))
+
+    def test_the_preview_lists_what_an_app_gains_or_loses_though_no_person_does(self):
+        def told(**acts):
+            apps = [self.app("more", actsAsUser=acts)] if acts else []
+            return [text for text in self.change({"apps": apps}) if text.startswith("the app ")]
+
+        self.assertEqual(told(models=[CLAUDE]), [f"the app more gains the model {CLAUDE}"])
+        gains = ["the app more gains the models claude/*", "the app more gains the tools of ledger"]
+        self.assertEqual(told(models=["claude/*"], mcpServers=["ledger"]), gains)
+        self.assertEqual(told(), [text.replace("gains", "loses") for text in gains])
+
+    def test_the_first_label_of_a_host_leads_to_its_app(self):
+        refusal = self.node.api.send("GET", "/access?name=wiki").json()["error"]["message"]
+        self.assertEqual(refusal, "nothing that people use has the name wiki, did you mean wiki.localhost?")
 
     def test_a_public_path_gives_nothing_and_a_hook_is_not_guessed(self):
         person = self.person()

@@ -32,7 +32,8 @@ export interface Cell extends Person {
 
 export interface Change {
   change: "gains" | "loses" | "unknown";
-  who: Who;
+  /** `app` is an application that acts as its user. */
+  who: Who | "app";
   count: number;
   /** The first of `count`. */
   users: Person[];

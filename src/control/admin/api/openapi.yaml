@@ -1056,7 +1056,8 @@ components:
               name: {type: string}
               part: {type: string}
               change: {type: string, enum: [gains, loses, unknown]}
-              who: {type: string, enum: [anonymous, user, unseen]}
+              who: {type: string, enum: [anonymous, user, unseen, app]}
+              app: {type: string, description: "With `who` app, the application whose `actsAsUser` changes."}
               count: {type: integer}
               users: {type: array, maxItems: 100, items: {type: object}}
               note: {type: string}

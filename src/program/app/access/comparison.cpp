@@ -3,6 +3,9 @@
 #include <algorithm>
 
 #include "base/in_words.h"
+#include "base/pattern.h"
+#include "gateway/acting/config.h"
+#include "gateway/config.h"
 
 namespace kith::app {
 namespace {
@@ -68,6 +71,46 @@ std::string thing_in_words(const ComparedResource& resource, const std::string& 
   }
   if (part == "*") return (resource.parts.size() > 1 ? "the other tools of " : "the tools of ") + name;
   return (part.ends_with('*') ? "the tools " : "the tool ") + part + " of " + name;
+}
+
+using ActingLists = std::map<std::string, gateway::ActsAsUser>;  // by the app's name
+
+ActingLists acting_lists(const AccessRules& rules) {
+  ActingLists lists;
+  for (const gateway::AppConfig& app : rules.routes->config.apps)
+    if (const gateway::ActsAsUser* list = gateway::find_acts_as_user(app)) lists[app.name] = *list;
+  return lists;
+}
+
+// Lists what the apps may call by `lists` and not by `others`. The people's rows do not show it where they
+// have the same access without the app.
+void list_app_changes(json::array& out, const ActingLists& lists, ActingLists others,
+                      const std::string& verb) {
+  for (const auto& entry : lists) {
+    const auto add = [&](review::Kind kind, const std::string& name, const std::string& part) {
+      ComparedResource resource;
+      resource.kind = kind;
+      resource.name = name;
+      out.push_back(json::object{
+          {"kind", name_of(kind)},
+          {"name", name},
+          {"part", part},
+          {"change", verb},
+          {"who", "app"},
+          {"app", entry.first},
+          {"count", 0},
+          {"users", json::array()},
+          {"note", ""},
+          {"text", "the app " + entry.first + " " + verb + " " + thing_in_words(resource, part)}});
+    };
+    const gateway::ActsAsUser& other = others[entry.first];
+    for (const std::string& model : entry.second.models) {
+      const auto covers = [&model](const std::string& pattern) { return matches_pattern(pattern, model); };
+      if (std::ranges::none_of(other.models, covers)) add(review::Kind::model, "llm", model);
+    }
+    for (const std::string& server : entry.second.servers)
+      if (std::ranges::count(other.servers, server) == 0) add(review::Kind::tool, server, "*");
+  }
 }
 
 // The people for whom one part changes in the same way.
@@ -163,6 +206,11 @@ class AccessComparison {
   json::object describe() const {
     json::array alerts, listed;
     if (!lockout_.empty()) alerts.push_back(json::object{{"code", "locks_out_author"}, {"text", lockout_}});
+    const ActingLists former = acting_lists(proposed_.before), next = acting_lists(proposed_.after);
+    list_app_changes(listed, former, next, "loses");
+    list_app_changes(listed, next, former, "gains");
+    const size_t total = listed.size() + changes_.size();
+    if (listed.size() > kMaxAccessChanges) listed.resize(kMaxAccessChanges);
     for (const auto& [key, change] : changes_) {
       const bool opens =
           key.who == Who::anonymous && (key.shift == Shift::gains || key.shift == Shift::may_gain);
@@ -171,7 +219,7 @@ class AccessComparison {
       if (opens) alerts.push_back(json::object{{"code", "opens_to_anonymous"}, {"text", shown["text"]}});
       if (listed.size() < kMaxAccessChanges) listed.push_back(std::move(shown));
     }
-    const size_t more = changes_.size() - listed.size();
+    const size_t more = total - listed.size();
     return {{"people", user_count_},
             {"alerts", std::move(alerts)},
             {"changes", std::move(listed)},
