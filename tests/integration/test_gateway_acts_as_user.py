@@ -395,3 +395,16 @@ class Checks(ProcessTest):
                 done = subprocess.run([program(), "validate", "-c", node.config_file], capture_output=True, text=True)
                 self.assertIn(words, done.stdout + done.stderr)
                 self.assertEqual(min(done.returncode, 1), status)
+
+    def test_a_misspelt_provider_in_a_list_of_models_is_reported(self):
+        nowhere, models = "http://127.0.0.1:9", ["openai/*", "opena*/*", "opnai/*"]
+        app = {"host": "chat.localhost", "upstream": nowhere, "allow": "everyone", "actsAsUser": {"models": models}}
+        service = {"enabled": True, "terms": [{"authorization": {"allowAll": True}, "models": models}]}
+        providers = {"openai": {"type": "openai", "base_url": nowhere, "api_key": "dummy"}}
+        node = journey_files.protect(self.run_, program().resolve(), nowhere, nowhere)
+        node.add({"apps": [app], "providers": providers, "llm": {"selfService": service}})
+        done = subprocess.run([program(), "validate", "-c", node.config_file], capture_output=True, text=True)
+        warnings = [line for line in (done.stdout + done.stderr).splitlines() if "no provider or pool" in line]
+        self.assertEqual(len(warnings), 2, done)
+        for path in ("actsAsUser.models", "selfService.terms[0].models"):
+            self.assertIn(f"{path}[2]: the file has no provider or pool opnai, did you mean openai?", str(warnings))

@@ -9,6 +9,7 @@
 #include "config/checks.h"
 #include "config/decimal.h"
 #include "config/tree_edit.h"
+#include "gateway/acting/config.h"
 #include "gateway/own_address.h"
 #include "http/keys.h"
 #include "modes/llm/admin/extension.h"
@@ -465,6 +466,24 @@ void check_model_names(config::Reader& reader, const LlmConfig& llm) {
   }
 }
 
+// A place with a * may well match the provider that it resembles.
+void check_allowed_models(config::Reader& reader, const LlmConfig& llm, const std::string& path,
+                          const Strings& patterns) {
+  for (size_t i = 0; i < patterns.size(); ++i)
+    if (patterns[i].find('/') < patterns[i].find('*'))
+      check_place_of(reader, llm, config::item(path, i), patterns[i]);
+}
+
+void check_model_lists(const gateway::Checks& checks, const LlmConfig& llm) {
+  const std::vector<gateway::AppConfig>& apps = checks.gateway.apps;
+  for (size_t i = 0; i < apps.size(); ++i)
+    if (const gateway::ActsAsUser* list = gateway::find_acts_as_user(apps[i]))
+      check_allowed_models(checks.reader, llm, config::item("apps", i) + ".actsAsUser.models", list->models);
+  for (size_t i = 0; i < llm.self_service.terms.size(); ++i)
+    if (const auto& models = llm.self_service.terms[i].models)
+      check_allowed_models(checks.reader, llm, config::item("llm.selfService.terms", i) + ".models", *models);
+}
+
 void check_end_user_header(config::Reader& reader, const std::string& path, const std::string& name) {
   for (const char* secret :
        {"Authorization", "x-api-key", "api-key", "x-goog-api-key", "x-amz-security-token", "X-Kith-Key",
@@ -636,6 +655,7 @@ void LlmConfig::check(const gateway::Checks& checks, const std::string& path,
     if (find_provider_type(name) == nullptr)
       reader.warn_at(path + ".passthrough.types", printable(name) + " is no type of provider");
   check_model_names(reader, *this);
+  check_model_lists(checks, *this);
   check_alias_guardrails(checks, *this);
   const bool may_have_keys =
       reader.has("server") || reader.has("cluster") || reader.has("storage") || reader.has("admin.connector");
