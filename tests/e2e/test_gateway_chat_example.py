@@ -46,6 +46,14 @@ class ChatExample(ActingTest):
             self.assertEqual(person.submit(form, q="notes_whoami").json()["content"][0]["text"], person.name)
             self.await_true(lambda: self.spent(person.token)[budget] > 0)
 
+    def test_a_refusal_of_the_gateway_keeps_its_status(self):
+        person = self.person()
+        self.node.apply({"budgets": {f"{person.path}/monthly": {"amount": 1e-9}}})
+        form = self.form_of(person)
+        refused = [person.submit(form, q="Hello") for _ in range(2)][-1]
+        self.assertEqual(refused.status, 429)
+        self.assertIn("budget", refused.text.lower())
+
     def test_the_stream_of_a_disabled_user_is_cut(self):
         person = self.person()
         self.form_of(person)
