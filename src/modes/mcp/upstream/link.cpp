@@ -147,8 +147,13 @@ Task<Result<LinkPtr>> link_to_modern(Call& call, const App& app, const Probed& r
   }
   if (refused.refusal) co_return *refused.refusal;
   if (!modern) co_return modern;
-  co_return broken_protocol("it refused initialize (status " + std::to_string(status) +
-                            ") and server/discover: is the URL that of its MCP endpoint?");
+  const std::string what = "it refused initialize (status " + std::to_string(status) + ")";
+  const std::string& path = app.url.target.path;
+  if ((status == 404 || status == 405) && (path.ends_with("/sse") || path.ends_with("/sse/")))
+    co_return broken_protocol(what +
+                              ", and seems to speak only the old SSE transport: give its Streamable HTTP "
+                              "address (often /mcp), or run an adapter under kith bridge");
+  co_return broken_protocol(what + " and server/discover: is the URL that of its MCP endpoint?");
 }
 
 Task<Result<LinkPtr>> initialize_at(Call& call, const App& app, WallTime account, MonoTime deadline) {
