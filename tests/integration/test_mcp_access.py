@@ -262,6 +262,20 @@ class AccessTest(GatewayTest):
         self.addCleanup(setattr, self.upstream, "guard", lambda _: None)
         self.assertEqual(client.text("swap_echo"), "{}")
 
+    def test_a_server_that_refuses_one_users_exchanged_token_is_not_unhealthy(self):
+        client = self.client()
+        client.text("swap_echo")
+
+        def guard(_):
+            raise RpcError(-32000, "Unauthorized", 401)
+
+        self.upstream.guard = guard
+        self.addCleanup(setattr, self.upstream, "guard", lambda _: None)
+        self.assertIn(
+            "status 401", self.assert_error(client.send("tools/call", name="swap_echo"), 200, -32603)["message"]
+        )
+        self.assertNotIn("app swap:", self.command("status"))
+
     def test_a_refused_exchange_reaches_no_server(self):
         client = self.client(role="guest")
         before = len(self.upstream.seen("tools/call"))

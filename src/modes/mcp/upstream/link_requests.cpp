@@ -46,6 +46,15 @@ std::string prepare_body(Call& call, Outgoing& request, http::Headers& headers) 
   return format_request(id, request.method, with_modern_meta(request.params, call, client));
 }
 
+// A server that turns the gateway away responds too. A client's stream tries it again and again without
+// noting a failure, so such a response would end the status's warning for good.
+bool shows_health(const Outgoing& request, const Incoming& incoming) {
+  if (incoming.is_stream()) return true;
+  const Message* message = incoming.message();
+  if (message == nullptr || incoming.status() == 401 || incoming.status() >= 500) return false;
+  return message->error.empty() || (request.method != "initialize" && request.method != "server/discover");
+}
+
 }  // namespace
 
 void add_link_headers(http::Headers& headers, const Link& link) {
@@ -69,7 +78,7 @@ Task<Result<IncomingPtr>> send_on_link(Call& call, const App& app, Outgoing& req
   KITH_CO_TRY(IncomingPtr incoming, co_await send_http(call, app, http));
   if (!incoming->is_stream()) KITH_CO_TRY_VOID(co_await incoming->read_message());
   request.status = incoming->status();
-  if (request.status < 500) app.state->note_success();
+  if (shows_health(request, *incoming)) app.state->note_success();
   co_return incoming;
 }
 
