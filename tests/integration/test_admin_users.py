@@ -101,7 +101,7 @@ class Disabling(UsersTest):
         self.assertEqual([(one["client_id"], one["refresh_token"]) for one in shown["grants"]], [("web", True)])
         (session,) = shown["sessions"]
         self.assertEqual([session[name] for name in ("client_ip", "user_agent")], ["127.0.0.1", "kith-test"])
-        self.assertRegex(kith(b, "sessions", "list").stdout, r"alice@example\.test +127\.0\.0\.1 +kith-test")
+        self.assertRegex(kith(b, "sessions", "list").stdout, r"alice@example\.test +127\.0\.0\.1 +kith-test +Alice")
         for action in ("disable", "enable"):
             users(b, action, "alice")
             for node in provider.nodes:

@@ -83,7 +83,25 @@ class Protect(InFolder):
                 self.assert_all_is_well()
                 self.assertEqual(self.stored(f"{words[3]}.secret"), SECRET)
                 self.assertEqual("acme" in self.config.read_text(), "--acme" in words)
+                self.assertEqual("set X-Forwarded-For" in printed, "trustedProxies" in self.config.read_text())
         self.assertEqual(self.secrets.stat().st_mode & 0o777, 0o600)
+
+    def test_a_session_is_listed_with_the_name_and_address_that_applications_get_from_entra_id(self):
+        provider, port = MockProvider(self.run_.ports.next()), self.run_.ports.next()
+        self.addCleanup(provider.close)
+        realm, wiki = provider.realm("corp"), f"http://wiki.localhost:{port}"
+        # This is only a name. The endpoints are the mock's.
+        realm.issuer = f"https://login.microsoftonline.com/{TENANT_ID}/v2.0"
+        realm.claims = {"preferred_username": "ann@example.test", "name": "Ann Lee"}
+        flags = ["--provider", "oidc", "--issuer", realm.url, "--client-id", "kith"]
+        self.init("--url", f"http://localhost:{port}", *flags, "--app", f"wiki.localhost={self.make_upstream().url}")
+        named = f'issuer: "{realm.issuer}", oidcWellKnownURL:'
+        self.config.write_text(self.config.read_text().replace("oidcWellKnownURL:", named))
+        self.start()
+        browser = Browser(f"http://localhost:{port}").route(("127.0.0.1", port)).route(("127.0.0.1", port), wiki)
+        self.addCleanup(browser.close)
+        self.assertEqual(seen_headers(browser.open(wiki + "/echo"))["remote-email"], "ann@example.test")
+        self.assertRegex(self.kith("sessions", "list").stdout, r"ann@example\.test .* Ann Lee\n")
 
     def test_two_commands_protect_an_application_and_a_client_gets_its_values(self):
         provider, port = MockProvider(self.run_.ports.next()), self.run_.ports.next()
@@ -299,6 +317,7 @@ class Tools(InFolder):
             (["--api", "shop=lost.json"], "lost.json"),
             ([*self.API, "--approve", "shop.pay:amount"], "in quotes"),
             ([*self.API, "--approve", "shp.pay"], "one of the servers"),
+            ([*self.API, "--approve", "shop.py:amount>1000"], "has no tool py"),
             (["--approve", "shop.pay"], "there are no tools"),
         ):
             done = self.kith("init", *URL, *words)

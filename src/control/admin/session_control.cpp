@@ -15,6 +15,7 @@
 #include "identity/ldap/names.h"
 #include "identity/user_names.h"
 #include "identity/users.h"
+#include "identity/verified_address.h"
 
 namespace kith::admin {
 namespace {
@@ -90,7 +91,9 @@ void add_who_and_where(json::object& row, const gateway::Identities& identities)
       std::find_if_not(identities.rbegin(), identities.rend(), gateway::holds_only_attributes);
   if (latest == identities.rend()) return;
   row["name"] = value_of(*latest, "name");
-  row["email"] = value_of(*latest, "email");
+  // Entra ID sends no such claim unless it is asked to, and applications then get the sign-in name.
+  const std::string_view stated = value_of(*latest, "email");
+  row["email"] = stated.empty() ? identity::verified_address(*latest) : std::string(stated);
   row["client_ip"] = value_of(*latest, identity::kOriginClaim, 0);
   row["user_agent"] = value_of(*latest, identity::kOriginClaim, 1);
   row["browser"] = gateway::browser_name(find_string(row, "user_agent"));

@@ -6,7 +6,10 @@
 #include <thread>
 
 #include "app/cli/cli_table.h"
+#include "app/cli/config_folder.h"
+#include "app/configuration/cluster_file.h"
 #include "app/configuration/compatibility.h"
+#include "app/versions/apply_advice.h"
 #include "base/text.h"
 #include "config/level_rules.h"
 #include "http/message.h"
@@ -280,8 +283,18 @@ int NodeCommands::reload() {
   for (const std::string& key : texts_at(*body, "waiting", 200))
     shell_.out << "waits for a restart: " << key << '\n';
   for (const std::string& notice : texts_at(*body, "notices", 400)) shell_.out << "note: " << notice << '\n';
-  for (const std::string& text : texts_at(*body, "warnings", 1200)) shell_.err << "warning: " << text << '\n';
-  for (const std::string& what : refused) shell_.err << "kith: refused: " << what << '\n';
+  const auto with_file = [this](std::string text) {
+    const size_t at = text.find(kApplyCommand);
+    if (at == std::string::npos || !options_.socket.empty()) return text;
+    const std::string file = choose_config(source_, shell_.around).value_or("");
+    if (!cluster_file_of(file).empty())
+      text.replace(at, kApplyCommand.size(),
+                   "kith config apply " + shell_word(file) + config_option(file, shell_.around));
+    return text;
+  };
+  for (const std::string& text : texts_at(*body, "warnings", 1200))
+    shell_.err << "warning: " << with_file(text) << '\n';
+  for (const std::string& what : refused) shell_.err << "kith: refused: " << with_file(what) << '\n';
   return refused.empty() ? kDone : kFailed;
 }
 
@@ -313,13 +326,14 @@ int NodeCommands::list_sessions() {
   auto body = ask("GET", "/v1/sessions" + session_query() + "&limit=" + std::to_string(options_.limit));
   if (!body) return kFailed;
   if (print_json(*body)) return kDone;
+  // The name comes last, since scripts count the columns.
   Table table(
-      {"SESSION", "USER", "CONNECTOR", "CREATED", "LAST SEEN", "EXPIRES", "EMAIL", "FROM", "BROWSER"});
+      {"SESSION", "USER", "CONNECTOR", "CREATED", "LAST SEEN", "EXPIRES", "EMAIL", "FROM", "BROWSER", "NAME"});
   for (const json::object& row : objects_in(array_at(*body, "sessions"))) {
     for (const json::object& user : objects_in(array_at(row, "users"))) {
       table.add({cell(row, "ref"), cell(user, "user"), cell(user, "connector"), cell(row, "created"),
                  cell(row, "last_seen"), cell(row, "expires"), cell(row, "email"), cell(row, "client_ip"),
-                 cell(row, "user_agent")});
+                 cell(row, "user_agent"), cell(row, "name")});
     }
   }
   if (!table.empty()) shell_.out << table.text("");
