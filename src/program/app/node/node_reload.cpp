@@ -2,6 +2,7 @@
 
 #include "app/configuration/changes.h"
 #include "app/node/last_connectors.h"
+#include "app/versions/apply_advice.h"
 #include "app/versions/shared_part.h"
 #include "config/level_rules.h"
 #include "gateway/mode_config.h"
@@ -12,10 +13,10 @@
 namespace kith::app {
 namespace {
 
-// The keys that were edited in the file, although a version takes their place.
-std::vector<std::string> idle_edits(const Config& running, const Config& fresh) {
+// The keys that were edited in the file, and that all nodes are meant to share.
+std::vector<std::string> shared_edits(const Config& running, const Config& fresh) {
   std::vector<std::string> keys;
-  if (fresh.overlay_digest.empty() || running.text.reveal_text() == fresh.text.reveal_text()) return keys;
+  if (running.text.reveal_text() == fresh.text.reveal_text()) return keys;
   versions::VersionContent before, after;
   before.settings = shared_part(running.text.reveal_text()).value_or(json::object());
   after.settings = shared_part(fresh.text.reveal_text()).value_or(json::object());
@@ -30,7 +31,7 @@ struct ReloadPlan {
   Changes changes;
   std::string digest;
   HookNames hooks;
-  std::vector<std::string> idle_edits;
+  std::vector<std::string> shared_edits;
   std::optional<Result<json::object>> file_part;  // of an edited file, on a node that takes versions
 };
 
@@ -40,10 +41,34 @@ Result<ReloadPlan> plan_reload(const Config& running, const Config& fresh, bool 
   KITH_TRY(plan.changes, compare(running, fresh));
   plan.digest = shared_digest(plan.changes.next);
   plan.hooks = hook_names(plan.changes.next);
-  plan.idle_edits = idle_edits(running, fresh);
+  if (takes_versions || !running.clusters.empty()) plan.shared_edits = shared_edits(running, fresh);
   if (takes_versions && running.text.reveal_text() != fresh.text.reveal_text())
     plan.file_part.emplace(shared_part(fresh.text.reveal_text()));
   return plan;
+}
+
+std::string advice_to_apply() {
+  return std::string("To change all nodes, run `").append(kApplyCommand).append("`");
+}
+
+// Returns whether members lack what this node now runs. The digest leaves out some shared keys, such as those
+// of `http`, so an edit of these alone is taken to be missing at the members.
+bool publish_digest(const NodeClusters& clusters, const ReloadPlan& plan) {
+  bool are_behind = false;
+  for (size_t i = 0; i < clusters.all.size(); ++i) {
+    ConfigDigests& digests = *clusters.digests[i];
+    const bool is_edit_hidden =
+        !plan.shared_edits.empty() && digests.of(clusters.all[i]->id()) == plan.digest;
+    digests.change(plan.digest);
+    are_behind = are_behind || !digests.differing_members().empty() ||
+                 (is_edit_hidden && clusters.all[i]->membership().live_members() > 1);
+  }
+  return are_behind;
+}
+
+std::string warning_of_lone_reload(bool takes_versions) {
+  return "a reload changes only this node, and not the other members. " +
+         (takes_versions ? advice_to_apply() : "Give each of them the same edits, and reload it");
 }
 
 // They follow from the state, since a watched file may have been taken before the operator's reload.
@@ -72,9 +97,10 @@ runtime::Task<Result<Reloader::Taken>> NodeReloads::apply(Config fresh) const {
   Changes& changes = plan.changes;
   KITH_CO_TRY_VOID(co_await serve_anew(changes.next, false));
   std::vector<std::string> refused = clusters.reconfigure(fresh.clusters);
-  if (const std::vector<std::string>& idle = plan.idle_edits; !idle.empty()) {
-    refused.push_back("the edits of " + in_words(idle) +
-                      ", which follow the cluster's version: use `kith config apply`");
+  const bool runs_its_file = fresh.overlay_digest.empty();
+  if (const std::vector<std::string>& idle = plan.shared_edits; !runs_its_file && !idle.empty()) {
+    refused.push_back("the edits of " + in_words(idle) + ", which the cluster's version overrides. " +
+                      advice_to_apply());
     log.warn("the file has edits that are not in force: use `kith config apply`", {{"keys", in_words(idle)}});
   }
   const Config former = std::exchange(running, std::move(changes.next));
@@ -84,7 +110,7 @@ runtime::Task<Result<Reloader::Taken>> NodeReloads::apply(Config fresh) const {
     control.cut_api_streams();
     log.info("the master key has changed: the former one is refused");
   }
-  for (const auto& digests : clusters.digests) digests->change(plan.digest);
+  const bool are_members_behind = publish_digest(clusters, plan);
   if (running.logger != former.logger) sink.change(running.logger);
   reports.set_hooks(std::move(plan.hooks));
   vitals.follow_reload(former);
@@ -100,6 +126,8 @@ runtime::Task<Result<Reloader::Taken>> NodeReloads::apply(Config fresh) const {
   Reloader::Taken taken{std::move(changes.changed), std::move(changes.waiting), std::move(refused),
                         notices_of(*routes, roots, loop.wall_now()), running.slips};
   taken.warnings.insert(taken.warnings.end(), running.warnings.begin(), running.warnings.end());
+  if (runs_its_file && are_members_behind)
+    taken.warnings.push_back(warning_of_lone_reload(versions != nullptr));
   co_return taken;
 }
 
