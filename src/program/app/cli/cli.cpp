@@ -612,6 +612,8 @@ void declare_node_commands(CLI::App& app, const Declare& command, NodeOptions& o
   add_format(*members, options.format, {"text", "json"});
   CLI::App* leave =
       command(app, "leave", "Drain and stop the running node, as SIGTERM does", [&] { return node.leave(); });
+  // The parser's own aliases would change the line of `leave` in the help, which scripts read.
+  CLI::App* stop = command(app, "stop", "The same as leave", [&] { return node.leave(); });
   CLI::App* reload =
       command(app, "reload", "Reload the configuration without a restart", [&] { return options.is_dry_run ? node.preview_reload() : node.reload(); });
   CLI::Option* dry_run = reload->add_flag("--dry-run", options.is_dry_run, "Only show who would gain or lose what");
@@ -637,7 +639,7 @@ void declare_node_commands(CLI::App& app, const Declare& command, NodeOptions& o
   CLI::App* debug =
       command(app, "debug", "Write a bundle for a bug report, without secrets", [&] { return node.debug(); });
   debug->add_option("--out", options.bundle, "The file to create (default: kith-debug-TIME.tar.gz)");
-  for (CLI::App* sub : {members, leave, reload, restart, forget, failover, health, status, debug})
+  for (CLI::App* sub : {members, leave, stop, reload, restart, forget, failover, health, status, debug})
     add_node_options(*sub, options);
 }
 

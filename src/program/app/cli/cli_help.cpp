@@ -16,7 +16,7 @@ struct HelpTopic {
 constexpr HelpTopic kHelpTopics[] = {
     {"First steps", "demo init start run bridge"},
     {"Configuration", "validate explain config hook policy keygen hash-password"},
-    {"A running node", "status acknowledge health monitor reload restart leave debug"},
+    {"A running node", "status acknowledge health monitor reload restart leave stop debug"},
     {"Maintenance", "backup restore upgrade certificates roots"},
     {"The cluster", "members join-token join found forget serve-alone failover"},
     {"People and their access", "users access sessions admin cache"},
@@ -31,9 +31,8 @@ constexpr const char* kHelpExamples = R"(Examples:
 
 // What other programs call our commands.
 constexpr std::pair<std::string_view, std::string_view> kOtherNames[] = {
-    {"up", "start"},       {"serve", "run"},     {"server", "run"},   {"stop", "leave"},
-    {"check", "validate"}, {"nodes", "members"}, {"logs", "monitor"}, {"ls", "list"},
-    {"get", "show"},       {"add", "invite"},    {"create", "invite"}};
+    {"up", "start"},     {"serve", "run"}, {"server", "run"}, {"check", "validate"}, {"nodes", "members"},
+    {"logs", "monitor"}, {"ls", "list"},   {"get", "show"},   {"add", "invite"},     {"create", "invite"}};
 
 // Scripts read the commands from "Subcommands:" to the next empty line, so the topics have none between them.
 class TopicFormatter final : public CLI::Formatter {
