@@ -162,6 +162,47 @@ class Journeys(Growing):
         self.assertEqual(self.at("third", browser).get(WIKI + "/echo").status, 200)
         self.assertEqual(len(realm.seen("auth")), 1)
 
+    def test_the_first_change_after_growing_takes_one_command(self):
+        _, _, browser = self.protect()
+        self.kith("first", "users", "disable", "leaver", "--connector", "oidc")
+        nodes, file = self.grow(), self.file("first")
+
+        def statuses():
+            return [self.at(node, browser).get(WIKI + "/echo").status for node in nodes]
+
+        def run_what_a_reload_advises(before, after, status, between):
+            file.write_text(file.read_text().replace(before, after, 1))
+            done = self.run_kith("reload", "-c", file)
+            self.assertEqual((done.returncode, statuses()), (status, between))
+            self.assertIn(f"To change all nodes, run `kith config apply {file} -c {file}`", done.stderr)
+            return self.run_kith("config", "apply", file, "-c", file)
+
+        self.assertEqual(self.run_kith("reload", "-c", file).stderr, "")
+        nobody = "allow: { groups: [nobody] }"
+        done = run_what_a_reload_advises("allow: everyone", nobody, 0, [403, 200, 200])
+        self.assertEqual((done.returncode, statuses()), (0, [403] * 3), done.stderr)
+        self.assertIn("the new version applies to all nodes", done.stderr)
+        self.assert_all_is_well(nodes)
+        done = run_what_a_reload_advises(nobody, "allow: everyone", 1, [403] * 3)
+        self.assertEqual((done.returncode, statuses()), (0, [200] * 3), done.stderr)
+        self.assert_all_is_well(nodes)
+        self.assertIn("disabled", self.kith("third", "users", "list"))
+
+    def test_nodes_that_are_told_to_run_their_files_do_so_and_are_reloaded_in_turn(self):
+        self.init()
+        self.file("first").write_text(self.file("first").read_text() + "configuration: { source: file }\n")
+        self.start("first")
+        nodes = self.grow()
+        self.assertIn("runs its own file", self.run_kith("config", "history", "-c", self.file("third")).stderr)
+
+        def warns(node, before, after):
+            self.file(node).write_text(self.file(node).read_text().replace(before, after))
+            return "Give each of them the same edits" in self.run_kith("reload", "-c", self.file(node)).stderr
+
+        self.assertEqual([warns(node, 'version: "1"', 'version: "2"') for node in nodes[:2]], [True, True])
+        wait_until(lambda: not warns("third", 'version: "1"', 'version: "2"'), 30, "the last node does not warn", 0.1)
+        self.assertTrue(warns("first", "# trustedProxies", "trustedProxies"))
+
     def test_a_session_that_was_revoked_before_stays_so(self):
         _, _, revoked = self.protect()
         self.kith("first", "sessions", "revoke", "--everybody")
@@ -336,9 +377,10 @@ class Size(Growing):
         name = json.loads(self.kith("third", "members", "-o", "json"))["node"]
         record = self.run_.dir / "first/data/kith.db.state/size"
         wait_until(lambda: json.loads(record.read_text())["count"] == 3, 30, record.read_text)
-        self.processes["third"].stop()
+        self.assertEqual(self.kith("third", "stop"), "left\n")
         self.kith("first", "restart")
-        wait_until(lambda: "2 of the 3" in str(self.warnings("first")), 90, lambda: str(self.warnings("first")), 0.2)
+        for node in ("first", "second"):
+            wait_until(lambda: "2 of the 3" in str(self.warnings(node)), 90, lambda: str(self.warnings(node)), 0.2)
         self.kith("second", "forget", name)
         self.assert_all_is_well(["first", "second"])
 

@@ -14,7 +14,8 @@ namespace {
 constexpr const char* kClusterFileHead =
     "# This node's place in its cluster. Keep this file, and copy it to no other node: `kith join` writes "
     "theirs.\n"
-    "# Its values win over those of the configuration beside it.\n"
+    "# Its values win over those of the configuration beside it, except for configuration.source and the "
+    "backups.\n"
     "# The cluster raises expectedNodes by itself as nodes join, and `kith forget` lowers it.\n";
 
 }  // namespace

@@ -16,6 +16,7 @@
 #include "base/text.h"
 #include "config/level_defaults.h"
 #include "config/level_rules.h"
+#include "config/tree_edit.h"
 #include "config/tree_json.h"
 #include "config/typing.h"
 #include "config/yaml_text.h"
@@ -109,6 +110,16 @@ bool has_strict_references(const config::Node& root, const config::Surroundings&
   return is_set;
 }
 
+// The cluster file wins, except for two keys that are the same on all nodes and are the operator's choice.
+void lay_cluster_file_over(config::Node& root, const std::string& file, Includes& includes) {
+  std::vector<std::pair<std::string_view, config::Node>> chosen;
+  for (const std::string_view path : {"configuration.source", "storage.backups.every"})
+    if (const config::Node* value = config::node_at(root, path)) chosen.emplace_back(path, *value);
+  includes.lay_over(file, root);
+  for (auto& [path, value] : chosen)
+    if (config::Node* there = config::node_at(root, path)) *there = std::move(value);
+}
+
 // Later loads read this text, so it has to keep the limits of one file.
 crypto::Secret merged_text(std::string_view of_file, const config::Node& root, const std::string& file,
                            config::Problems& problems) {
@@ -149,7 +160,7 @@ Loaded load_config(std::string_view text, const std::string& file, const config:
     loaded.config.directory = around.directory;
     // After a version, which must not take the node out of its cluster either.
     if (const std::string own = cluster_file_of(file); !own.empty() && around.files->exists(own)) {
-      includes.lay_over(own, document.root);
+      lay_cluster_file_over(document.root, own, includes);
       loaded.config.has_cluster_file = loaded.config.clusters_enabled = true;
     }
     // As in Compose files: a place for anchors that nothing else reads.

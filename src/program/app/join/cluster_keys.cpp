@@ -119,6 +119,9 @@ Result<json::object> keys_of_first_node(const Config& config, const Endpoint& me
   key_to_set(entry, "discovery.method") = "static";
   key_to_set(entry, "encryption.psk") = std::string("<") + kMeshKeyName + ">";
   key_to_set(entry, "journal.keys.current") = std::string("<") + kJournalKeyName + ">";
+  // So that one command changes all nodes. A node that gets its database for that also gets its backups.
+  key_to_set(keys, "configuration.source") = "cluster";
+  if (!config.control_plane.enabled) key_to_set(keys, "storage.backups.every") = "24h";
   if (config.gateway.session.store == gateway::SessionConfig::Store::redis) return keys;
   key_to_set(keys, "session.store.type") = "cluster";
   key_to_set(keys, "session.store.cluster.name") = kGrownClusterName;
