@@ -78,8 +78,8 @@ class SitePlanner {
              "], homeURL: " + yaml_quoted(parsed->origin()) + ", secret: <" + secret_name + ">");
     const std::string origin = url_.origin();
     client_values_ += "\nEnter in " + name + ":\n  Client ID          " + name + "\n  Client secret      " +
-                      secret + "\n  Scopes             openid profile email\n  Issuer             " + origin +
-                      "\n  Discovery URL      " + origin + "/.well-known/openid-configuration" +
+                      secret + "\n  Scopes             openid profile email groups\n  Issuer             " +
+                      origin + "\n  Discovery URL      " + origin + "/.well-known/openid-configuration" +
                       "\n  Authorization URL  " + origin + "/oauth2/auth\n  Token URL          " + origin +
                       "/oauth2/token\n  Userinfo URL       " + origin + "/oauth2/userinfo\n";
     return {};
@@ -104,12 +104,17 @@ class SitePlanner {
       plan_.listen_port = url_.port;
       plan_.has_insecure_cookie = true;
     }
-    if (directory_.empty() && (url_.scheme == "https" || !asking_hosts_.empty()))
-      plan_.http_keys.emplace_back("trustedProxies: [127.0.0.1]");
     if (!asking_hosts_.empty())
       plan_.before_start += "\nLet your proxy ask http://" + local_address() +
                             "/.kith/auth about each request for " + joined(asking_hosts_) +
                             ".\nNGINX and HAProxy ask /oauth2/auth instead.\n";
+    if (directory_.empty() && (url_.scheme == "https" || !asking_hosts_.empty())) {
+      plan_.http_keys.emplace_back("trustedProxies: [127.0.0.1]");
+      plan_.before_start +=
+          "\nKith trusts the proxy, so the proxy has to set X-Forwarded-For, or append the client's address "
+          "to "
+          "it.\nIt must not pass on a client's own X-Forwarded-Host or X-Forwarded-Port.\n";
+    }
     // They come last, so that one more line at the end of the file is one more application.
     if (app_count_ > 0) plan_.blocks += "apps:\n" + lines_;
     plan_.before_start += client_values_;
