@@ -16,7 +16,7 @@ from surface_0_4_0 import OF_A_NODE, OF_THE_PROGRAM
 from use_0_4_0 import use
 
 VERSION_KINDS = ("27", "36")
-NO_BACKUPS = "this node keeps rows, and no backup is scheduled"
+NO_BACKUPS = "this node has a database, but no backup schedule"
 
 
 class TheStateOfRelease040(KeptFiles, earlier.TheStateOfRelease030):

@@ -275,7 +275,7 @@ runtime::Task<Result<json::object>> Agreement::rehearse(std::vector<Member>& ask
       const std::string_view own_file = find_string(*self.front().answer, "file");
       if (!own_file.empty() && find_string(*member.answer, "file") != own_file)
         warnings.insert("the file of " + member.name + " differs from that of " + self.front().name +
-                        ", so the change there is another than is shown");
+                        ", so it gets changes that are not listed here");
     }
     if (!errors.empty())
       co_return Error(Code::invalid, "the configuration is not valid, and nothing has changed" + errors,

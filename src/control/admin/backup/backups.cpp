@@ -116,7 +116,7 @@ bool Backups::lacks_backups() const {
 }
 
 void Backups::add_warnings(metrics::Warnings& out) const {
-  if (lacks_backups()) out.push_back({kNoSchedule, "this node keeps rows, and no backup is scheduled"});
+  if (lacks_backups()) out.push_back({kNoSchedule, "this node has a database, but no backup schedule"});
   if (!folder_problem_.empty())
     out.push_back({kBackupFolderUnwritable, "no backup can be written: " + folder_problem_});
   if (schedule_ && !schedule_->trouble().empty()) out.push_back({kBackupFailing, schedule_->trouble()});

@@ -85,6 +85,8 @@ int NodeCommands::change_config(const std::string& path, json::object change, bo
     shell_.out << differences_text(body) << access << "valid at " << joined(texts_at(body, "checked_by", 120))
                << '\n'
                << "version " << cell(body, "version") << (is_applied ? " is current\n" : " stays current\n");
+  if (is_applied && array_at(body, "differences").empty() && array_at(body, "checked_by").size() > 1)
+    shell_.err << "note: the differences are this node's alone, and the new version applies to all nodes\n";
   for (const json::value& warning : array_at(body, "warnings"))
     if (warning.is_string()) shell_.err << prefixed_lines("warning: ", warning.get_string());
   if (const std::string ignored = joined(texts_at(body, "ignored", 120)); !ignored.empty())

@@ -187,8 +187,7 @@ class NodeStarter {
     options.may_bind_low_ports = true;
     options.withheld_variables = stray_provider_variables(shell_, source_);
     if (!options.withheld_variables.empty())
-      shell_.out << "The node follows its file, and ignores this shell's "
-                 << printable(joined(options.withheld_variables))
+      shell_.out << "The node ignores this shell's " << printable(joined(options.withheld_variables))
                  << ". To use such a provider, add it to `providers` in the file, or start with `kith run"
                  << option_ << "`.\n";
     if (would_stay_root(options))
