@@ -119,6 +119,7 @@ class Protect(InFolder):
         self.assertIn("Nothing needs attention.", self.kith("status").stdout)
 
         values = dict(re.findall(r"(?m)^  (\w+(?: \w+)?)  +(.*)$", printed))
+        self.assertIn("groups", values["Scopes"].split())
         client = {"client_id": values["Client ID"], "redirect_uri": back}
         query = urllib.parse.urlencode({**client, "response_type": "code", "scope": values["Scopes"], "state": "s"})
         location = browser.get(f"{values['Authorization URL']}?{query}").header("Location")
