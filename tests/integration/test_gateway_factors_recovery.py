@@ -225,11 +225,28 @@ class Reloads(OwnUsersWithFactors):
         self.assertNotEqual(ids(page), ids(spent))
         self.assertEqual(ids(user.reload()), ids(page))
 
-    def test_an_invitation_goes_on_in_its_own_browser_until_it_has_given_a_way_in(self):
+    def test_of_the_browsers_that_have_an_invitation_the_first_to_save_something_gets_the_account(self):
+        for name, saves_passkey in (("gil", True), ("hanna", False)):
+            link, laptop, phone = self.invite(name), self.visitor(), self.visitor()
+            left = laptop.post(link, {"passkey": "1"})
+            self.assertTrue(self.api().get(f"/users/{name}")["invited"])
+            self.assertEqual(heading(phone.open(link)), "Choose a password")
+            if saves_passkey:
+                phone.use(phone.post(link, {"passkey": "1"}), self.passkey())
+            else:
+                phone.post(link, NEW_PASSWORD)
+            self.assertGreaterEqual(laptop.use(left, self.passkey()).status, 400)
+            user = self.api().get(f"/users/{name}")
+            self.assertEqual([one["kind"] for one in user["factors"]].count("passkey"), int(saves_passkey))
+            self.assertNotIn("invited", user)
+            self.api().call("POST", f"/users/{name}/reset-factors")
+            self.assertEqual(self.visitor().open(link).status, 404)
+
+    def test_an_invitation_goes_on_until_it_has_given_a_way_in(self):
         user, passkey = self.visitor(), self.passkey()
         user.post(self.invite("cat"), {"passkey": "1"})
         sent = user.last
-        self.assertEqual(self.visitor().post(*sent).status, 404)
+        self.assertEqual(self.visitor().post(*sent).status, 200)
         self.assertEqual(heading(user.send(user.use(user.reload(), passkey))), "Your account is ready")
         self.assertEqual((heading(self.alone(passkey)), user.post(*sent).status), (HOME, 404))
 

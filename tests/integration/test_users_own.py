@@ -123,7 +123,8 @@ class ThreeNodes(OwnTest, SharedClusterTest):
         other.login("/echo", "careful", PASSWORD)
         self.assertIn("is wrong", self.post("/.kith/password", NEW, browser=own, current="guess")[1].text)
         self.assertEqual(self.statuses(other), {200})
-        self.post("/.kith/password", NEW, browser=own, current=PASSWORD)
+        page = self.post("/.kith/password", NEW, browser=own, current=PASSWORD)[1]
+        self.assertIn("Your password was changed", page.text)
         self.assertEqual([self.statuses(other), self.statuses(own)], [{401}, {200}])
         self.assertEqual([bool(self.subject_of("careful", one)) for one in (PASSWORD, NEW)], [False, True])
         self.assertEqual(self.login(self.cluster).get("/.kith/password").status, 404)

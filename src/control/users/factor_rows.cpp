@@ -13,6 +13,7 @@
 #include "identity/factors/settings.h"
 #include "state/rows.h"
 #include "users/agreed_time.h"
+#include "users/own/own_directory.h"
 
 namespace kith::users {
 namespace {
@@ -220,6 +221,7 @@ runtime::Task<Result<admin::Confirmation>> FactorRows::write(identity::FactorCha
   std::vector<rows::Row> made;
   std::vector<size_t> free_slots;
   size_t count = change.added.size();
+  bool is_first_way_in = std::ranges::any_of(change.added, &Factor::is_authenticator);
   for (size_t slot = 0; slot < kFactorSlots; ++slot) {
     const std::optional<Factor> factor = factor_in(key, slot);
     if (!factor) {
@@ -230,6 +232,7 @@ runtime::Task<Result<admin::Confirmation>> FactorRows::write(identity::FactorCha
       remove(key, slot, *factor, made);
     } else {
       ++count;
+      if (factor->is_authenticator()) is_first_way_in = false;
       if (const auto name = change.renamed.find(factor->id); name != change.renamed.end())
         made.push_back(version(kFactorUses, name_row_id(key, *factor),
                                json::serialize(json::object{{"name", name->second}})));
@@ -253,6 +256,9 @@ runtime::Task<Result<admin::Confirmation>> FactorRows::write(identity::FactorCha
   std::vector<rows::RowPtr> shared;
   shared.reserve(made.size());
   for (rows::Row& row : made) shared.push_back(std::make_shared<const rows::Row>(std::move(row)));
+  // The link of an own user who has chosen a passkey ends in the write that saves it.
+  if (is_first_way_in && stored_own_link(store_.table(), key))
+    shared.push_back(OwnDirectory(store_).link_row(key, OwnLink(), now));
   admin::Confirmation confirmation;
   const std::string target = change.owner.connector + ":" + change.owner.subject;
   admin::Caller caller;

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "base/result.h"
 #include "runtime/task.h"
 
 namespace kith::gateway {
@@ -26,6 +27,10 @@ class PasswordPages {
   virtual ~PasswordPages() = default;
   // A request for kPasswordPath, whose session is loaded and checked. Nothing: no connector has such users.
   virtual std::optional<runtime::Task<void>> serve_page(RequestContext& context, const Services& node) = 0;
+  // Before the first factor of a user who has chosen a passkey at a link is saved. Of all browsers that have
+  // the link, one gets to save a factor or a password, and the others fail with not_found.
+  virtual runtime::Task<Result<void>> claim_first_factor(RequestContext& context, const Services& node,
+                                                         std::string connector, std::string subject) = 0;
 };
 
 }  // namespace kith::gateway

@@ -192,7 +192,7 @@ void OwnService::add_warnings(metrics::Warnings& out) const {
                      " cannot log in by name, since another node gave that name to somebody else first."});
 }
 
-// Choosing a passkey uses up the invitation, and the device may then fail to make one.
+// In release 0.4.0, choosing a passkey uses up the invitation, and the device may then fail to make one.
 bool OwnService::is_invited(const OwnUser& user) const {
   if (const std::optional<OwnLink> link = directory_.link(user.key())) return link->is_invitation;
   return directory_.password_hash(user.key()).empty() &&
@@ -435,6 +435,13 @@ runtime::Task<Result<WallTime>> OwnService::apply_password(const NewPassword& wa
 runtime::Task<Result<WallTime>> OwnService::set_password(runtime::Loop& here, NewPassword change) {
   const auto work = [this, &change] { return apply_password(change); };
   co_return co_await runtime::run_on<Result<WallTime>>(here, parts_.loop, work);
+}
+
+runtime::Task<bool> OwnService::has_no_older_node() const { co_return static_cast<bool>(check_release("")); }
+
+runtime::Task<bool> OwnService::ends_links_with_factors(runtime::Loop& here) const {
+  const auto work = [this] { return has_no_older_node(); };
+  co_return co_await runtime::run_on<bool>(here, parts_.loop, work);
 }
 
 }  // namespace kith::users

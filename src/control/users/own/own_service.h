@@ -30,6 +30,9 @@ class OwnService final : public part::Part, public gateway::PasswordPages, publi
   void add_warnings(metrics::Warnings& out) const override;
   std::optional<runtime::Task<void>> serve_page(gateway::RequestContext& context,
                                                 const gateway::Services& node) override;
+  runtime::Task<Result<void>> claim_first_factor(gateway::RequestContext& context,
+                                                 const gateway::Services& node, std::string connector,
+                                                 std::string subject) override;
   runtime::Task<Result<Content>> describe_section(gateway::AccountUser user) override;
 
   struct NewPassword {
@@ -42,6 +45,9 @@ class OwnService final : public part::Part, public gateway::PasswordPages, publi
   // Stores the new password, invalidates the user's link, revokes the user's logins, and returns the time of
   // the change. Fails with conflict if `proof` is no longer the stored hash. From any loop.
   runtime::Task<Result<WallTime>> set_password(runtime::Loop& here, NewPassword change);
+  // Whether every node ends a link when it saves the user's first factor. Release 0.4.0 does not. From any
+  // loop.
+  runtime::Task<bool> ends_links_with_factors(runtime::Loop& here) const;
 
  private:
   using Settings = identity::LocalConnectorConfig;
@@ -63,6 +69,7 @@ class OwnService final : public part::Part, public gateway::PasswordPages, publi
   bool is_invited(const OwnUser& user) const;
   // Fails unless all nodes that share the users know what release 0.5.0 has added to them. what: in words.
   Result<void> check_release(std::string_view what) const;
+  runtime::Task<bool> has_no_older_node() const;
   Result<void> check_room(size_t new_users) const;
   Result<std::vector<std::string>> check_clashes(const Settings& settings, const OwnUser& user,
                                                  const OwnUser& former) const;

@@ -1,7 +1,8 @@
 // The page on which one of Kith's own (invited) users sets a password, with the token of a link or with the
 // current password.
 //
-// Mail scanners and chat previews open links, so only the form's POST uses one up.
+// Mail scanners and chat previews open links, and a device may fail to make a passkey. So a link is used up
+// only when a password or the user's first factor is saved.
 
 #include <algorithm>
 
@@ -58,6 +59,18 @@ Error dead_link() {
           Side::client};
 }
 
+// Only one request in the cluster gets a link. The references outlive the task.
+Task<Result<void>> claim_link(const gateway::RequestContext& context, const gateway::Services& node,
+                              std::string connector, std::string link_hash) {
+  auto claiming = state::login_store(node.stores)
+                      .seen_ids.claim(node.ports.loop, "users/link", connector, link_hash,
+                                      context.now + kLinkClaimedFor, context.endpoint_deadline);
+  const state::Claim claim = co_await std::move(claiming);
+  if (claim == state::Claim::seen) co_return dead_link();
+  if (claim != state::Claim::first) co_return Error(Code::unavailable, "the link cannot be claimed");
+  co_return Result<void>();
+}
+
 std::string password_field(const std::string& name, const std::string& label, const std::string& attributes) {
   return "<label for=\"" + name + "\">" + label + "</label>\n<input id=\"" + name + "\" name=\"" + name +
          R"(" type="password" maxlength="1024" required )" + attributes + ">\n";
@@ -84,6 +97,11 @@ class PasswordRequest {
   }
 
  private:
+  struct OpenLink {
+    std::string token;
+    WallTime made;
+  };
+
   bool has_link() const { return !link_hash_.empty(); }
   // Only such a link may lead to a first factor without an enrollment link.
   bool is_from_administrator() const { return has_link() && !forgotten_; }
@@ -111,9 +129,9 @@ class PasswordRequest {
     return identity::decide_user(identity::users_of(&node_.stores), user.to_identity(), holding).lets_in();
   }
 
-  // Choosing a passkey uses up the invitation link, and the device may then fail to create the passkey. The
-  // encrypted form field `retry` takes the link's place until the user has a new factor or a password. For a
-  // reload of the link, a cookie has the same.
+  // For a user who has a factor already, and beside nodes of release 0.4.0, choosing a passkey uses up the
+  // link. The device may then fail to create the passkey. The encrypted form field `retry` takes the link's
+  // place until the user has a new factor or a password. For a reload of the link, a cookie has the same.
   std::optional<OwnUser> find_retrying_user(const std::optional<Bytes>& opened) {
     if (!opened) return std::nullopt;
     const std::string_view text = as_text(*opened);
@@ -163,7 +181,11 @@ class PasswordRequest {
       if (!link || !user ||
           link_refusal(identity::users_of(&node_.stores), *user, *link) != identity::Refusal::none)
         user = find_reloading_user();
-      if (!user) return dead_link();
+      if (!user && !fields_.contains("done")) return dead_link();
+      if (!user)
+        link_hash_.clear();  // the passkey has ended it
+      else if (!is_retry_)
+        open_link_ = OpenLink{token->second, link->made};
     } else if (const auto reset = fields_.find(kResetField); reset != fields_.end()) {
       link_hash_ = hash_of_token(reset->second);
       forgotten_ = ResetLinks(directory, node_).open(reset->second, context_.now);
@@ -224,8 +246,26 @@ class PasswordRequest {
     auto setting = service_.set_password(loop_, std::move(wanted));
     KITH_CO_TRY(const WallTime changed, co_await std::move(setting));
     if (is_news && has_link() && !is_retry_) onward_ = std::string(gateway::kPasswordPath) + "?done=reset";
+    if (needs_current()) onward_ = std::string(gateway::kPasswordPath) + "?done=changed";
     if (is_news) notify_of_change(context_, node_, user_.to_identity(), gateway::AccountChange::password);
     co_return changed;
+  }
+
+  Result<identity::Identity> admit(WallTime authenticated) const {
+    identity::Identity user = user_.to_identity();
+    user.authenticated = authenticated;
+    user.acr = identity::kPasswordContext;
+    KITH_TRY_VOID(identity::admit_user(identity::users_of(&node_.stores), user, identity::Proof::login));
+    return user;
+  }
+
+  // Stores nothing. The next page returns to the link, which shows the form again unless the passkey has
+  // ended it.
+  Result<void> lead_to_first_passkey(const OpenLink& link) {
+    // The reset that made the link may have ended the user's logins by a clock that is ahead.
+    KITH_TRY(proven_, admit(std::max(context_.now, link.made)));
+    onward_ += "&token=" + http::encode_component(link.token);
+    return {};
   }
 
   Task<Result<void>> change() {
@@ -241,6 +281,11 @@ class PasswordRequest {
     wanted.was_forgotten = forgotten_.has_value();
     wanted.client_ip = context_.client.address.text();
     wants_passkey_ = offers_passkey() && fields_.contains("passkey");
+    if (wants_passkey_ && open_link_ && !factors().is_enrolled(user_.to_identity())) {
+      auto asking = service_.ends_links_with_factors(loop_);
+      const bool keeps_link = co_await std::move(asking);
+      if (keeps_link) co_return lead_to_first_passkey(*open_link_);
+    }
     if (!wants_passkey_) {
       KITH_CO_TRY_VOID(check_new_password());
       auto hashing = hash_new_password(wanted.proof);
@@ -248,22 +293,15 @@ class PasswordRequest {
     }
     const bool resumes = is_retry_ && wants_passkey_;
     if (has_link() && !resumes) {
-      auto claiming = state::login_store(node_.stores)
-                          .seen_ids.claim(loop_, "users/link", user_.connector, link_hash_,
-                                          context_.now + kLinkClaimedFor, context_.endpoint_deadline);
-      const state::Claim claim = co_await std::move(claiming);
-      if (claim == state::Claim::seen) co_return dead_link();
-      if (claim != state::Claim::first) co_return Error(Code::unavailable, "the link cannot be claimed");
+      auto claiming = claim_link(context_, node_, user_.connector, link_hash_);
+      KITH_CO_TRY_VOID(co_await std::move(claiming));
     }
     WallTime changed = link_used_;
     if (!resumes) {
       auto storing = store(std::move(wanted));
       KITH_CO_TRY(changed, co_await std::move(storing));
     }
-    identity::Identity user = user_.to_identity();
-    user.authenticated = changed;
-    user.acr = identity::kPasswordContext;
-    KITH_CO_TRY_VOID(identity::admit_user(identity::users_of(&node_.stores), user, identity::Proof::login));
+    KITH_CO_TRY(identity::Identity user, admit(changed));
     const std::string retry = user_.key() + std::to_string(unix_ms(changed));
     if (has_link() && !is_retry_ && settings_->second_factor)
       context_.exchange.add_cookie(context_.routes.cookies.set_short(
@@ -346,7 +384,9 @@ class PasswordRequest {
                                    outcome.error().message());
     gateway::Notice notice{.kind = gateway::PageKind::login, .status = outcome ? 200 : 400};
     if (outcome && !has_link() && fields_.contains("done")) {
-      notice.title = fields_["done"] == "reset" ? "Your password was reset" : "Your account is ready";
+      notice.title = "Your account is ready";
+      if (fields_["done"] == "reset") notice.title = "Your password was reset";
+      if (fields_["done"] == "changed") notice.title = "Your password was changed";
       notice.message = "You are signed in here, and signed out everywhere else.";
       notice.links.push_back({.text = "Continue", .url = gateway::home_url(context_)});
     } else {
@@ -362,6 +402,7 @@ class PasswordRequest {
   runtime::Loop& loop_;
   std::map<std::string, std::string> fields_;  // the query's fields, replaced by the form's on a POST
   std::string link_hash_;
+  std::optional<OpenLink> open_link_;            // an administrator's, not used yet
   std::optional<ResetLinks::Opened> forgotten_;  // the link is one of "Forgot password?"
   OwnUser user_;
   const identity::LocalConnectorConfig* settings_ = nullptr;  // null until the user is known
@@ -387,6 +428,20 @@ std::optional<Task<void>> OwnService::serve_page(gateway::RequestContext& contex
   if (!http::form_value(context.request().target.query, gateway::kForgotField).empty())
     return serve_forgot_page(directory_, context, node);
   return serve_password_page(*this, context, node);
+}
+
+Task<Result<void>> OwnService::claim_first_factor(gateway::RequestContext& context,
+                                                  const gateway::Services& node, std::string connector,
+                                                  std::string subject) {
+  const std::string key = user_key(connector, subject);
+  if (const std::optional<OwnLink> link = directory_.link(key)) {
+    auto claiming = claim_link(context, node, std::move(connector), link->hash);
+    co_return co_await std::move(claiming);
+  }
+  // Either choosing the passkey has used the link up, or another browser has been faster.
+  const std::optional<OwnUser> user = directory_.by_key(key);
+  if (!user || !is_invited(*user)) co_return dead_link();
+  co_return Result<void>();
 }
 
 Task<Result<OwnService::Content>> OwnService::describe_section(gateway::AccountUser user) {

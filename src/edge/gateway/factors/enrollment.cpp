@@ -7,6 +7,7 @@
 #include "gateway/factors/step.h"
 #include "gateway/login/browser_name.h"
 #include "gateway/mail/account_notice.h"
+#include "gateway/password_pages.h"
 #include "identity/factors/webauthn.h"
 #include "identity/own_users.h"
 
@@ -59,6 +60,13 @@ void CeremonyStep::put_recovery_codes(identity::FactorChange& change) {
 
 CeremonyStep::Done CeremonyStep::add_authenticator(identity::Factor factor, const char* method) {
   KITH_CO_TRY_VOID(co_await claim_challenge());
+  auto* pages = node_.stores.service<PasswordPages>();
+  if (pages != nullptr && ceremony_.purpose == Ceremony::Purpose::invitation &&
+      !has_authenticator(page_.factors)) {
+    const identity::FactorOwner owner = owner_of(ceremony_.user);
+    auto claiming = pages->claim_first_factor(context_, node_, owner.connector, owner.subject);
+    KITH_CO_TRY_VOID(co_await std::move(claiming));
+  }
   if (link_) {
     auto claiming = codes_.claim(link_->owner, link_->removed.front());
     KITH_CO_TRY_VOID(co_await std::move(claiming));
