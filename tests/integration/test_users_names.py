@@ -85,7 +85,11 @@ class AtLevel05(Refusing, SharedClusterTest):
         def is_invited():
             return "invited" in self.kith("users", "list", "--search", "newbie")
 
-        self.assertTrue(self.invite("newbie")["invited"])
+        user = self.invite("newbie")
+        self.assertTrue(user["invited"])
+        shown = f"status: invited\noidc_sub: urn:kith:local:local|{user['subject']}\n"
+        self.assertIn(shown, self.kith("users", "show", "newbie"))
+        self.assertEqual(self.api().get("/users/newbie")["status"], "active")
         again = self.api().call("POST", "/own-users/newbie/reset")
         self.assertEqual([again["invited"], is_invited()], [True, True])
         self.post(again["link"])
