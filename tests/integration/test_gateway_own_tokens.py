@@ -53,6 +53,10 @@ class Scene(ProcessTest):
         config["apps"][0]["upstream"] = cls.upstream.url
         trust = {"issuer": cls.provider.issuer, "audiences": ["https://workload.test"], "subjects": ["jwt"]}
         config["connectors"] = [*config["connectors"], {"name": "own", "type": "workload", **trust}]
+        cls.beside_url = "http://people.test:" + cls.provider.issuer.rpartition(":")[2]
+        for one in config["apps"]:
+            if "allowedAudiences" in one:
+                one["allowedAudiences"] = [*one["allowedAudiences"], cls.beside_url]
         config["apps"] += [
             app("api", accessTokens={"clients": ["jwt", "opaque"]}),
             app("people", accessTokens=True),
@@ -110,9 +114,14 @@ class Verification(Scene):
 
     def test_it_opens_only_its_audience_and_only_an_app_that_opts_in(self):
         self.assertEqual(self.ask(self.token(resource="api://orders"), "orders").status, 200)
-        self.assert_refused(self.token(), "people", "https://api.test", "https://people.test")
+        self.assert_refused(self.token(), "people", "https://api.test", self.beside_url)
         self.assert_refused(self.token(resource=None), "orders", "its audience is the issuer")
         self.assertEqual(self.ask(self.token(resource="https://closed.test"), "closed").status, 401)
+
+    def test_an_apps_host_counts_with_the_scheme_and_the_port_of_url(self):
+        for origin in (self.beside_url, "https://people.test"):
+            self.assertEqual(self.ask(self.token(resource=origin), "people").status, 200)
+        self.assert_refused(self.token(resource=self.beside_url), "api", "its audience is")
 
     def test_no_other_kind_of_token_opens_it(self):
         tokens = self.tokens()

@@ -169,7 +169,7 @@ runtime::Task<Result<std::shared_ptr<const VerifiedToken>>> BearerPhase::verify_
   const AppConfig& config = routes_.apps[app].config;
   std::optional<Error> failure;
   if (takes_own_tokens(config) && own_tokens_ != nullptr && own_tokens_->recognizes(text)) {
-    auto verifying = verify_own_token(*own_tokens_, config, text);
+    auto verifying = verify_own_token(*own_tokens_, config, routes_.config.url, text);
     auto own = co_await std::move(verifying);
     if (own) co_return own;
     failure = std::move(own).error();

@@ -30,7 +30,7 @@ void check_access_tokens(const Checks& checks, const std::string& path, const Ap
   const std::string here = path + ".accessTokens";
   if (!app.access_tokens || !app.access_tokens->enabled || checks.reader.failed(here)) return;
   const GatewayConfig& gateway = checks.gateway;
-  if (own_token_audiences(app).empty())
+  if (own_token_audiences(app, gateway.url).empty())
     checks.reader.error_at(here, "the app names no host, so it has no origin: list its audiences");
   if (!gateway.blocks.contains("oidcProvider"))
     return checks.reader.warn_at(here, "there is no oidcProvider, so nobody can get such a token");

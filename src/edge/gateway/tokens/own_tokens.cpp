@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "http/message.h"
 #include "identity/oidc/id_token.h"
 
 namespace kith::gateway {
@@ -19,14 +20,14 @@ bool is_same_audience(std::string_view left, std::string_view right) {
   return left == right;
 }
 
-Result<void> check_own_audience(const AppConfig& app, const json::object& claims) {
+Result<void> check_own_audience(const AppConfig& app, std::string_view url, const json::object& claims) {
   std::vector<std::string> named = identity::oidc::audiences_of(claims).value_or(std::vector<std::string>());
   // Every token that was requested without a resource has the issuer as its audience.
   const std::string_view issuer = find_string(claims, "iss");
   std::erase_if(named, [issuer](const std::string& one) { return is_same_audience(one, issuer); });
   if (named.empty())
     return own_token_refusal("its audience is the issuer: the client has to request it with `resource`");
-  const std::vector<std::string> accepted = own_token_audiences(app);
+  const std::vector<std::string> accepted = own_token_audiences(app, url);
   if (std::ranges::find_first_of(named, accepted, is_same_audience) != named.end()) return {};
   return own_token_refusal("its audience is '" + printable(named.front()) + "', and the app expects '" +
                            (accepted.empty() ? "" : accepted.front()) + "'");
@@ -62,22 +63,27 @@ Identities take_user_of_grant(IssuedToken& issued) {
 
 }  // namespace
 
-std::vector<std::string> own_token_audiences(const AppConfig& app) {
+std::vector<std::string> own_token_audiences(const AppConfig& app, std::string_view url) {
   if (app.access_tokens && !app.access_tokens->audiences.empty()) return app.access_tokens->audiences;
   std::vector<std::string> origins;
+  Result<http::Url> place = http::parse_url(url);
   for (const std::string& pattern : app.route_patterns) {
     const std::string host = pattern.substr(0, pattern.find('/'));
     if (host.empty()) continue;
+    if (place && host.find(':') == std::string::npos) {
+      place->host = host;
+      origins.push_back(place->origin());
+    }
     origins.push_back("https://" + host);
     origins.push_back("http://" + host);
   }
   return origins;
 }
 
-Result<void> check_own_token(const AppConfig& app, const OwnToken& token) {
+Result<void> check_own_token(const AppConfig& app, std::string_view url, const OwnToken& token) {
   if (!app.access_tokens || !app.access_tokens->enabled)
     return own_token_refusal("the app has no accessTokens");
-  KITH_TRY_VOID(check_own_audience(app, token.issued.claims));
+  KITH_TRY_VOID(check_own_audience(app, url, token.issued.claims));
   if (!token.is_of_client()) return {};
   // The two differ after a token exchange.
   for (const std::string_view claim : {"sub", "client_id"}) {
@@ -100,10 +106,11 @@ runtime::Task<Result<std::shared_ptr<OwnToken>>> find_own_token(LocalTokens& ver
 
 runtime::Task<Result<std::shared_ptr<const VerifiedToken>>> verify_own_token(LocalTokens& verifier,
                                                                              const AppConfig& app,
+                                                                             std::string url,
                                                                              std::string text) {
   auto finding = find_own_token(verifier, text);
   KITH_CO_TRY(std::shared_ptr<OwnToken> own, co_await std::move(finding));
-  KITH_CO_TRY_VOID(check_own_token(app, *own));
+  KITH_CO_TRY_VOID(check_own_token(app, url, *own));
   own->is_by_app = true;
   const json::object& claims = own->issued.claims;
   auto token = std::make_shared<VerifiedToken>();

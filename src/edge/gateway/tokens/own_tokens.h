@@ -31,17 +31,19 @@ inline const OwnToken* token_accepted_by_app(const VerifiedToken* token) {
 }
 
 inline bool takes_own_tokens(const AppConfig& app) { return app.access_tokens && app.access_tokens->enabled; }
-// The listed ones, or else the origins that the app's routes spell out. The request's host plays no part,
-// because the client chooses it.
-std::vector<std::string> own_token_audiences(const AppConfig& app);
+// The listed ones, or else the origins that the app's routes spell out. A host without a port also counts
+// with the scheme and the port of `url`, which is Kith's own or "". The request's host plays no part, because
+// the client chooses it.
+std::vector<std::string> own_token_audiences(const AppConfig& app, std::string_view url);
 // Whether the app accepts a valid token with these claims. Fails with unauthenticated, and says why.
-Result<void> check_own_token(const AppConfig& app, const OwnToken& token);
+Result<void> check_own_token(const AppConfig& app, std::string_view url, const OwnToken& token);
 
 // Both fail as BearerVerifier::verify does, for a text that the verifier recognizes. The references outlive
 // the task, and the verifier outlives the result.
 runtime::Task<Result<std::shared_ptr<OwnToken>>> find_own_token(LocalTokens& verifier, std::string text);
 runtime::Task<Result<std::shared_ptr<const VerifiedToken>>> verify_own_token(LocalTokens& verifier,
                                                                              const AppConfig& app,
+                                                                             std::string url,
                                                                              std::string text);
 
 }  // namespace kith::gateway
