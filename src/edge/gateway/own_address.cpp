@@ -25,7 +25,9 @@ Result<std::string> parse_own_url(const std::string& text) {
   if (text.find_first_of("?#", end) != std::string::npos)
     return refuse("it cannot have a query or a fragment");
   if (end < text.size() && text.substr(end) != "/")
-    return refuse("it cannot have a path: Kith needs a whole host");
+    return refuse(
+        "it cannot have a path: Kith needs a whole host. Without url, a connector's oauthLoginRedirect can "
+        "be below a path");
   const Result<http::Url> url = http::parse_url(text);
   if (!url || url->port == 0 || !(IpAddress::parse(url->host) || is_host_with_port(url->host)))
     return refuse("its host or its port is malformed");
@@ -98,9 +100,9 @@ void check_app_beside_url(const Checks& checks, size_t index, const std::string&
       checks.reader.failed("connectors"))
     return;
   if (const std::string provider = provider_that_returns_to(gateway, app, host); !provider.empty())
-    checks.reader.slip_at(path, "has a route without a host, and a login with " + provider +
-                                    " reaches only " + host +
-                                    " and the hosts that routes name: name the app's host");
+    checks.reader.slip_at(
+        path, "has a route without a host, and a login with " + provider + " reaches only " + host +
+                  " and the hosts that routes name: name the app's hosts, or set session.cookie.domain");
 }
 
 void check_addresses_of_connector(const Checks& checks, const std::string& path,

@@ -71,15 +71,16 @@ TEST_F(OwnUrl, it_is_brought_into_one_form) {
 }
 
 TEST_F(OwnUrl, what_is_no_origin_gets_one_error_with_its_cause) {
-  const std::map<std::string, std::string> causes = {{"login.test", "begin with https://"},
-                                                     {"ftp://login.test", "begin with https://"},
-                                                     {"https://login.test/kith", "a path"},
-                                                     {"https://login.test?a", "a query"},
-                                                     {"https://login.test/#a", "a fragment"},
-                                                     {"https://ann@login.test", "a user"},
-                                                     {"https://*.login.test", "malformed"},
-                                                     {"https://login.test:70000", "malformed"},
-                                                     {"https://", "malformed"}};
+  const std::map<std::string, std::string> causes = {
+      {"login.test", "begin with https://"},
+      {"ftp://login.test", "begin with https://"},
+      {"https://login.test/kith", "oauthLoginRedirect can be below a path"},
+      {"https://login.test?a", "a query"},
+      {"https://login.test/#a", "a fragment"},
+      {"https://ann@login.test", "a user"},
+      {"https://*.login.test", "malformed"},
+      {"https://login.test:70000", "malformed"},
+      {"https://", "malformed"}};
   for (const auto& [value, cause] : causes) {
     const Loaded loaded = world.load("url: '" + value + "'\n" + corp() + wiki("wiki.test"));
     EXPECT_EQ(std::ranges::count(loaded.problems, Severity::error, &Problem::severity), 1) << value;
@@ -184,6 +185,16 @@ TEST_F(OwnUrl, slips_are_warned_of) {
       "http: {tls: a}\ntls: {a: {acme: {directory: 'https://ca.test/d', domains: [login.kith.test]}}}\n";
   EXPECT_TRUE(slips_begin(url + acme, "tls.a.acme.domains: lacks login.test"));
   EXPECT_EQ(slips("url: https://login.kith.test\n" + acme), "");
+}
+
+TEST_F(OwnUrl, forward_auth_for_every_host_needs_a_cookie_domain_beside_a_form) {
+  const std::string text =
+      "url: https://login.kith.test\nhttp: {trustedProxies: [127.0.0.1]}\n"
+      "connectors: [{name: staff, type: local, enabled: true, ownUsers: {}}]\n"
+      "apps: [{name: all, type: forwardAuth, allow: everyone, routePatterns: ";
+  EXPECT_TRUE(slips_begin(text + "['/']}]", "apps[0]: has a route without a host"));
+  EXPECT_EQ(slips(text + "['/']}]\nsession: {cookie: {domain: kith.test}}"), "");
+  EXPECT_EQ(slips(text + "[wiki.kith.test]}]"), "");
 }
 
 TEST_F(OwnUrl, a_cookie_domain_has_to_be_one_that_browsers_take_for_some_host) {
