@@ -11,7 +11,7 @@ connectors:
     type: oidc
     oidcWellKnownURL: https://idp.example.test/.well-known/openid-configuration
     oauthClientID: kith
-    oauthClientSecret: <client-secret>
+    oauthClientSecret: <client-secret> # put "client-secret: VALUE" into secrets.yaml, beside this file
 
 apps:
   - { type: forwardAuth, host: app.example.test, allow: everyone }
