@@ -14,6 +14,7 @@
 #include "base/in_words.h"
 #include "base/net.h"
 #include "base/text.h"
+#include "config/checks.h"
 #include "config/tree_json.h"
 #include "config/yaml_text.h"
 
@@ -87,6 +88,16 @@ InitOptions with_init_folder(InitOptions options, const config::Surroundings& ar
   if (options.folder.empty()) options.folder = is_for_this_machine ? usual_folder(around) : ".";
   options.folder = plain_folder_name(options.folder);
   return options;
+}
+
+// A node only warns of a model provider that it has to leave out, and of an approval for a tool that an API's
+// document lacks. The tool that was meant would then run without one.
+bool is_slip_in_flags(const Config& made, const config::Problem& problem) {
+  const std::vector<gateway::AppConfig>& apps = made.gateway.apps;
+  for (size_t i = 0; i < apps.size(); ++i)
+    if (problem.path.starts_with(config::item("apps", i) + ".authorization.inbound.policies"))
+      return apps[i].mode->type() == "mcpBridge";
+  return problem.path.starts_with("providers.");
 }
 
 // An error with the code invalid is one of usage.
@@ -187,11 +198,8 @@ class FirstSetup {
         text.replace(at, yaml_quoted(copy).size(), yaml_quoted(original));
     const Loaded loaded = load_config(text, file.path, around, &secrets_);
     for (const config::Problem& problem : loaded.problems) shell_.err << config::to_line(problem) << '\n';
-    // A node only warns of a model provider that it has to leave out.
-    const auto is_of_provider = [](const config::Problem& problem) {
-      return problem.path.starts_with("providers.");
-    };
-    if (loaded.ok() && std::ranges::none_of(loaded.problems, is_of_provider)) return {};
+    const auto is_slip = std::bind_front(is_slip_in_flags, std::cref(loaded.config));
+    if (loaded.ok() && std::ranges::none_of(loaded.problems, is_slip)) return {};
     return Error(Code::invalid, "these values give no valid configuration, so nothing was written");
   }
 
