@@ -87,7 +87,7 @@ class AtLevel05(Refusing, SharedClusterTest):
 
         user = self.invite("newbie")
         self.assertTrue(user["invited"])
-        shown = f"status: invited\noidc_sub: urn:kith:local:local|{user['subject']}\n"
+        shown = f"status: active\ninvited: true\noidc_sub: urn:kith:local:local|{user['subject']}\n"
         self.assertIn(shown, self.kith("users", "show", "newbie"))
         self.assertEqual(self.api().get("/users/newbie")["status"], "active")
         again = self.api().call("POST", "/own-users/newbie/reset")

@@ -50,12 +50,6 @@ std::string remains_of(const json::object& user) {
   return text;
 }
 
-// The JSON keeps `active` for an invited user, as scripts expect.
-std::string shown_status(const json::object& user) {
-  const std::string status = cell(user, "status");
-  return status == "active" && is_true(user, "invited") ? "invited" : status;
-}
-
 void print_warnings_of(const json::object& body, std::ostream& err) {
   for (const std::string& warning : texts_at(body, "warnings", 400)) err << "warning: " << warning << '\n';
 }
@@ -72,10 +66,9 @@ int NodeCommands::list_users() {
   if (print_json(*body)) return kDone;
   json::array users = array_at(*body, "users");
   for (json::value& user : users)
-    if (json::object* row = user.if_object()) {
-      const std::string status = shown_status(*row);
-      (*row)["status"] = status;
-    }
+    if (json::object* row = user.if_object();
+        row != nullptr && is_true(*row, "invited") && cell(*row, "status") == "active")
+      (*row)["status"] = "invited";
   shell_.out << table_of_fields(users, {"ID", "USER", "SUBJECT", "CONNECTOR", "STATUS", "NAME", "EMAIL"},
                                 {"id", "username", "subject", "connector", "status", "name", "email"}, "");
   for (const json::value& user : users)
@@ -109,10 +102,10 @@ int NodeCommands::show_user() {
   const auto body = ask("GET", user_path(options_, ""));
   if (!body) return kFailed;
   if (print_json(*body)) return kDone;
-  for (const char* name : {"id", "connector", "subject", "immutable_id", "username", "name", "email"})
+  for (const char* name :
+       {"id", "connector", "subject", "immutable_id", "username", "name", "email", "status"})
     shell_.out << name << ": " << cell(*body, name) << '\n';
-  shell_.out << "status: " << shown_status(*body) << '\n';
-  for (const char* name : {"oidc_sub", "given_name", "family_name", "claims"})
+  for (const char* name : {"invited", "oidc_sub", "given_name", "family_name", "claims"})
     if (body->contains(name)) shell_.out << name << ": " << cell(*body, name) << '\n';
   shell_.out << table_of_fields(array_at(*body, "disabled_by"), {"CAUSE", "ACTOR", "SINCE", "REASON"},
                                 {"cause", "actor", "since", "reason"}, "  ")
