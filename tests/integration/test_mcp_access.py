@@ -262,7 +262,7 @@ class AccessTest(GatewayTest):
         self.addCleanup(setattr, self.upstream, "guard", lambda _: None)
         self.assertEqual(client.text("swap_echo"), "{}")
 
-    def test_a_server_that_refuses_one_users_exchanged_token_is_not_unhealthy(self):
+    def test_a_server_that_refuses_an_exchanged_token_is_unhealthy_until_it_takes_one(self):
         client = self.client()
         client.text("swap_echo")
 
@@ -274,6 +274,9 @@ class AccessTest(GatewayTest):
         self.assertIn(
             "status 401", self.assert_error(client.send("tools/call", name="swap_echo"), 200, -32603)["message"]
         )
+        self.assertIn("app swap:", self.command("status"))
+        self.upstream.guard = lambda _: None
+        client.text("swap_echo")
         self.assertNotIn("app swap:", self.command("status"))
 
     def test_a_refused_exchange_reaches_no_server(self):

@@ -279,8 +279,8 @@ Error missing_response(const Incoming& incoming) {
   const std::string cause = status != 401 && status < 500 ? stated_cause(incoming) : "";
   if (!cause.empty()) what.append(": ").append(printable(cause, kMaxCauseBytes));
   const std::string inside = status >= 500 ? stated_cause(incoming) : "";
-  const Code code = status == 401 ? Code::unauthenticated : status == 403 ? Code::denied : Code::protocol;
-  return responded_with(code, what).noting(inside.empty() ? "" : ": " + printable(inside, kMaxCauseBytes));
+  return responded_with(status == 403 ? Code::denied : Code::protocol, what)
+      .noting(inside.empty() ? "" : ": " + printable(inside, kMaxCauseBytes));
 }
 
 Error refused_request(std::string_view method, std::string_view error) {
@@ -299,9 +299,7 @@ void note_failure(Call& call, const App& app, const Error& error, bool was_listi
   if (is_refusal || is_refresh_failure(error)) return;
   const bool rests = was_listing && error.code() == Code::timeout;
   if (rests && app.knows_users()) app.state->rest_for(call.principal->user, services.loop.now());
-  // A server that refuses one user's token may serve all others.
-  const bool is_of_user = app.knows_users() && error.is(kResponded) && error.code() == Code::unauthenticated;
-  if (!is_of_user) app.state->note_failure(error, rests && !app.knows_users(), services.loop.now());
+  app.state->note_failure(error, rests && !app.knows_users(), services.loop.now());
   services.node.metrics
       ->counter("mcp_upstream_failures_total", "Requests to MCP servers and APIs that failed.",
                 {{"app", app.name}})
