@@ -60,4 +60,5 @@ class ByName(ActingTest):
     def test_an_amount_for_an_unknown_subject_stays_within_reach_when_a_user_takes_the_name(self):
         self.assertEqual(len(self.admin("personal-budgets", "put", "staff:late", "amount:=1")["warnings"]), 1)
         self.node.command("users", "invite", "late")
+        self.assertEqual(self.admin("personal-budgets", "put", "staff:late", "amount:=2")["user"], self.exact("late"))
         self.assertEqual(self.admin("personal-budgets", "delete", "staff:late")["user"], "staff:late")

@@ -144,7 +144,7 @@ Error name_of_several(const ControlPlane& plane, const std::string& name, const 
 runtime::Task<Result<std::string>> counted_name_of(Metering& meter, std::string name) {
   const ControlPlane& plane = meter.plane();
   if (name.size() > kMaxPersonNameBytes || !is_utf8(name)) co_return name;
-  if (recorded_user(plane, name) || plane.store().find(kPersonalKeyKind, own_amount_id(name))) co_return name;
+  if (recorded_user(plane, name)) co_return name;
   const size_t colon = name.find(':');
   const bool has_connector = colon != std::string::npos;
   const admin::FindSubjects& find_subjects = *plane.routes()->stores->service<admin::FindSubjects>();
@@ -159,9 +159,15 @@ runtime::Task<Result<std::string>> counted_name_of(Metering& meter, std::string 
   co_return users.begin()->first + ":" + users.begin()->second;
 }
 
+runtime::Task<ControlReply> delete_own_amount(Metering& meter, ControlRequest request);
+
 runtime::Task<ControlReply> act_on_person(Metering& meter, PersonalHandler handler, ControlRequest request) {
-  auto naming = counted_name_of(meter, request.argument);
-  const Result<std::string> user = co_await std::move(naming);
+  // An amount that was set before a user had that name can still be deleted.
+  Result<std::string> user = request.argument;
+  if (handler != delete_own_amount || !meter.plane().store().find(kPersonalKeyKind, own_amount_id(*user))) {
+    auto naming = counted_name_of(meter, request.argument);
+    user = co_await std::move(naming);
+  }
   if (!user) co_return failure_of(user.error());
   request.argument = *user;
   runtime::Task<ControlReply> handling = handler(meter, std::move(request));
