@@ -239,6 +239,8 @@ class Reloads(OwnUsersWithFactors):
             user = self.api().get(f"/users/{name}")
             self.assertEqual([one["kind"] for one in user["factors"]].count("passkey"), int(saves_passkey))
             self.assertNotIn("invited", user)
+            entries = self.api().get(f"/audit/log?kind=change&search={name}")["entries"]
+            self.assertIn("own_user.link_used", [one["action"] for one in entries])
             self.api().call("POST", f"/users/{name}/reset-factors")
             self.assertEqual(self.visitor().open(link).status, 404)
 

@@ -14,6 +14,7 @@
 #include "state/rows.h"
 #include "users/agreed_time.h"
 #include "users/own/own_directory.h"
+#include "users/own/own_service.h"
 
 namespace kith::users {
 namespace {
@@ -257,8 +258,8 @@ runtime::Task<Result<admin::Confirmation>> FactorRows::write(identity::FactorCha
   shared.reserve(made.size());
   for (rows::Row& row : made) shared.push_back(std::make_shared<const rows::Row>(std::move(row)));
   // The link of an own user who has chosen a passkey ends in the write that saves it.
-  if (is_first_way_in && stored_own_link(store_.table(), key))
-    shared.push_back(OwnDirectory(store_).link_row(key, OwnLink(), now));
+  const bool ends_link = is_first_way_in && stored_own_link(store_.table(), key);
+  if (ends_link) shared.push_back(OwnDirectory(store_).link_row(key, OwnLink(), now));
   admin::Confirmation confirmation;
   const std::string target = change.owner.connector + ":" + change.owner.subject;
   admin::Caller caller;
@@ -267,6 +268,11 @@ runtime::Task<Result<admin::Confirmation>> FactorRows::write(identity::FactorCha
   storage::AuditEntry entry = store_.rows().audit_entry(caller.name, caller.client_ip, change.action, target);
   runtime::Task<void> writing = store_.write(std::move(shared), std::move(entry), confirmation);
   co_await std::move(writing);
+  const std::optional<OwnUser> invited = ends_link ? OwnDirectory(store_).by_key(key) : std::nullopt;
+  if (plane_ != nullptr && invited) {
+    runtime::Task<void> auditing = plane_->audit(caller, "own_user.link_used", audit_target(*invited));
+    co_await std::move(auditing);
+  }
   if (plane_ != nullptr) {
     runtime::Task<void> auditing = plane_->audit(caller, change.action, target);
     co_await std::move(auditing);
