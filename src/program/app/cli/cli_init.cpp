@@ -210,7 +210,8 @@ class FirstSetup {
     const std::optional<config::Overlay> revision = find_version_of_next_start(former);
     if (!revision) return {};
     // A rollback would also return the other nodes to their files, which this command does not write.
-    if (!former.clusters.empty() && (options_.starts || is_init_journey(options_))) {
+    if (former.has_cluster_file ||
+        (!former.clusters.empty() && (options_.starts || is_init_journey(options_)))) {
       const std::string option = config_option(files_.front().path, shell_.around);
       return Error(
           Code::conflict,

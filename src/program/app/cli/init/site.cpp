@@ -111,9 +111,8 @@ class SitePlanner {
     if (directory_.empty() && (url_.scheme == "https" || !asking_hosts_.empty())) {
       plan_.http_keys.emplace_back("trustedProxies: [127.0.0.1]");
       plan_.before_start +=
-          "\nKith trusts the proxy, so the proxy has to set X-Forwarded-For, or append the client's address "
-          "to "
-          "it.\nIt must not pass on a client's own X-Forwarded-Host or X-Forwarded-Port.\n";
+          "\nKith trusts the proxy, so the proxy has to set X-Forwarded-For, or append the client's "
+          "address to it.\nIt must not pass on a client's own X-Forwarded-Host or X-Forwarded-Port.\n";
     }
     // They come last, so that one more line at the end of the file is one more application.
     if (app_count_ > 0) plan_.blocks += "apps:\n" + lines_;
