@@ -2124,7 +2124,7 @@ const std::vector<std::string> kPartsTestedElsewhere = {
     "oidcProvider", "samlProvider", "ldapProvider",  "mcpProvider", "llm",
     "providers",    "resilience",   "hooks",         "apis[]",      "apis",
     "telemetry",    "workers",      "upstreamLogin", "usersFile",   "attrProviders[]", "account",
-    "secondFactor", "extAuthzPrefixSlash", "autheliaPrefixSlash", "accessTokens"};
+    "secondFactor", "extAuthzPrefixSlash", "autheliaPrefixSlash", "accessTokens", "actsAsUser"};
 
 bool is_tested_elsewhere(const std::string& key) {
   const std::vector<std::string_view> parts = split(key, '.');
