@@ -83,9 +83,9 @@ ActingLists acting_lists(const AccessRules& rules) {
 }
 
 // Lists what the apps may call by `lists` and not by `others`. The people's rows do not show it where they
-// have the same access without the app.
-void list_app_changes(json::array& out, const ActingLists& lists, ActingLists others,
-                      const std::string& verb) {
+// have the same access without the app. models_name: of the resource that has the models.
+void list_app_changes(json::array& out, const ActingLists& lists, ActingLists others, const std::string& verb,
+                      const std::string& models_name) {
   for (const auto& entry : lists) {
     const auto add = [&](review::Kind kind, const std::string& name, const std::string& part) {
       ComparedResource resource;
@@ -106,7 +106,7 @@ void list_app_changes(json::array& out, const ActingLists& lists, ActingLists ot
     const gateway::ActsAsUser& other = others[entry.first];
     for (const std::string& model : entry.second.models) {
       const auto covers = [&model](const std::string& pattern) { return matches_pattern(pattern, model); };
-      if (std::ranges::none_of(other.models, covers)) add(review::Kind::model, "llm", model);
+      if (std::ranges::none_of(other.models, covers)) add(review::Kind::model, models_name, model);
     }
     for (const std::string& server : entry.second.servers)
       if (std::ranges::count(other.servers, server) == 0) add(review::Kind::tool, server, "*");
@@ -207,8 +207,10 @@ class AccessComparison {
     json::array alerts, listed;
     if (!lockout_.empty()) alerts.push_back(json::object{{"code", "locks_out_author"}, {"text", lockout_}});
     const ActingLists former = acting_lists(proposed_.before), next = acting_lists(proposed_.after);
-    list_app_changes(listed, former, next, "loses");
-    list_app_changes(listed, next, former, "gains");
+    const auto models = std::ranges::find(resources_, review::Kind::model, &ComparedResource::kind);
+    const std::string models_name = models != resources_.end() ? models->name : "";
+    list_app_changes(listed, former, next, "loses", models_name);
+    list_app_changes(listed, next, former, "gains", models_name);
     const size_t total = listed.size() + changes_.size();
     if (listed.size() > kMaxAccessChanges) listed.resize(kMaxAccessChanges);
     for (const auto& [key, change] : changes_) {

@@ -92,11 +92,11 @@ InitOptions with_init_folder(InitOptions options, const config::Surroundings& ar
 
 // A node only warns of a model provider that it has to leave out, and of an approval for a tool that an API's
 // document lacks. The tool that was meant would then run without one.
-bool is_slip_in_flags(const Config& made, const config::Problem& problem) {
+bool is_slip_in_flags(const InitPlan& plan, const Config& made, const config::Problem& problem) {
   const std::vector<gateway::AppConfig>& apps = made.gateway.apps;
   for (size_t i = 0; i < apps.size(); ++i)
     if (problem.path.starts_with(config::item("apps", i) + ".authorization.inbound.policies"))
-      return apps[i].mode->type() == "mcpBridge";
+      return std::ranges::count(plan.apis, apps[i].name) > 0;
   return problem.path.starts_with("providers.");
 }
 
@@ -198,7 +198,7 @@ class FirstSetup {
         text.replace(at, yaml_quoted(copy).size(), yaml_quoted(original));
     const Loaded loaded = load_config(text, file.path, around, &secrets_);
     for (const config::Problem& problem : loaded.problems) shell_.err << config::to_line(problem) << '\n';
-    const auto is_slip = std::bind_front(is_slip_in_flags, std::cref(loaded.config));
+    const auto is_slip = std::bind_front(is_slip_in_flags, std::cref(plan_), std::cref(loaded.config));
     if (loaded.ok() && std::ranges::none_of(loaded.problems, is_slip)) return {};
     return Error(Code::invalid, "these values give no valid configuration, so nothing was written");
   }

@@ -65,6 +65,7 @@ class ToolsPlanner {
     if (document.empty() || (!base.empty() && !http::parse_url(base)))
       return unexpected_value(value, "NAME=OPENAPI_DOCUMENT[,BASE_URL], such as shop=openapi.yaml");
     KITH_TRY(const std::string uri, bring_document(name, document));
+    plan_.apis.push_back(name);
     return add_server(name, "mcpBridge",
                       "openapi: { spec: { uri: " + yaml_quoted(uri) + " }" +
                           (base.empty() ? "" : ", baseURL: " + yaml_quoted(base)) + " }");
