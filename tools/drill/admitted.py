@@ -54,7 +54,7 @@ ADMITTED = [
         lambda fact, write, node: _is_apart(fact, write, node) and not _can_know_it_lags(write, node),
     ),
     Admitted(
-        "and a node that starts alone with an old disk, which reports `degraded`.",
+        "A node that starts alone with an old disk does the same, and reports `degraded`.",
         _is_apart,
         is_told=Node.is_degraded,
     ),
