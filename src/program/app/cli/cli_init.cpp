@@ -234,8 +234,10 @@ class FirstSetup {
     NodeOptions rollback;
     rollback.versions.version = 0;
     rollback.versions.comment = "kith init";
-    if (NodeCommands(shell_, source, rollback).roll_back_config() == kDone) return {};
-    return Error(Code::conflict, "the node runs, but the former revision still overrides the new file");
+    if (NodeCommands(shell_, source, rollback).roll_back_config() != kDone)
+      return Error(Code::conflict, "the node runs, but the former revision still overrides the new file");
+    revision_.reset();
+    return {};
   }
 
   // Only its owner may read the copy, since somebody may have put secrets into the file.

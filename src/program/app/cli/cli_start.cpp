@@ -24,10 +24,11 @@ namespace kith::app {
 namespace {
 
 constexpr Duration kStartOrStopTimeout = 120s, kStartOrStopPoll = 50ms;
+constexpr Duration kHealthDelay = 5s;  // the health follows a new configuration only at the node's next look
 constexpr const char* kSystemBridgeFile = "/etc/kith-bridge/bridge.yaml";
 
-bool comes_true_in_time(const std::function<bool()>& condition) {
-  const auto until = std::chrono::steady_clock::now() + kStartOrStopTimeout;
+bool comes_true_in_time(const std::function<bool()>& condition, Duration timeout = kStartOrStopTimeout) {
+  const auto until = std::chrono::steady_clock::now() + timeout;
   while (!condition()) {
     if (std::chrono::steady_clock::now() > until) return false;
     std::this_thread::sleep_for(kStartOrStopPoll);
@@ -136,7 +137,11 @@ class NodeStarter {
 
   Result<void> finish_start() const {
     if (prepare_ && has_started()) KITH_TRY_VOID(prepare_());
-    if (const std::string status = health(); status == "up" || status == "standby") return {};
+    const auto serves = [this] {
+      const std::string status = health();
+      return status == "up" || status == "standby";
+    };
+    if (comes_true_in_time(serves, kHealthDelay)) return {};
     return Error(Code::unavailable, "the node does not serve yet: `kith status" + option_ + "` says why");
   }
 
