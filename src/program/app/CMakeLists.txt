@@ -1,5 +1,5 @@
 kith_room(app ROOMS config rego gateway identity cluster redis platform cloud admin users roots versions acme demo telemetry
-          ALONE version.cpp)
+          ALONE version.cpp cli/init/models.cpp)
 kith_commit(commit)
 set_property(SOURCE version.cpp PROPERTY COMPILE_DEFINITIONS KITH_VERSION="${PROJECT_VERSION}" KITH_COMMIT="${commit}")
 

@@ -1,1 +1,1 @@
-kith_room(demo ROOMS http platform)
+kith_room(demo ROOMS http platform ALONE models_tour.cpp)

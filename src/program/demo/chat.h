@@ -28,7 +28,4 @@ class ChatApplication final : public http::Handler {
   std::unique_ptr<http::ClientResponse> stream_;
 };
 
-// Two users of the chat, each with their own spending and account, and the end of one's stream.
-runtime::Task<Result<void>> show_chat(Stage& stage, ChatApplication& chat);
-
 }  // namespace kith::demo

@@ -145,24 +145,6 @@ apps:
       outbound: { type: personalToken, personalToken: { header: X-User, instructions: Type any word. } }
 )yaml";
 
-constexpr const char* kModels =
-    R"yaml(providers:                         # of the LLM gateway; add openai, anthropic or gemini with an api_key
-  demo: { type: stand-in }
-
-account:                           # each user's own page
-  host: account.localhost
-  authentication: { idps: [people] }
-
-llm:
-  selfService:                     # users make their own keys, or run kith login
-    enabled: true
-    url: "@ORIGIN@"
-    loginApp: kith-cli
-    terms:
-      - { authorization: { allowAll: true }, lifetime: 24h, budget: { amount: 5 } }
-
-)yaml";
-
 }  // namespace
 
 std::string configuration_of(const Site& site, const Node& node) {
@@ -171,8 +153,9 @@ std::string configuration_of(const Site& site, const Node& node) {
     for (size_t at = text.find(mark); at != std::string::npos; at = text.find(mark, at + value.size()))
       text.replace(at, mark.size(), value);
   };
-  fill("@MODELS@", site.has_models ? kModels : "");
-  fill("@ACTS@", site.has_models ? "    actsAsUser: { models: [demo/stand-in], mcpServers: [notes] }\n" : "");
+  fill("@MODELS@", site.models_configuration);
+  fill("@ACTS@",
+       site.has_models() ? "    actsAsUser: { models: [demo/stand-in], mcpServers: [notes] }\n" : "");
   fill("@NAME@", node.name);
   fill("@ORIGIN@", site.origin());
   const std::pair<std::string_view, uint16_t> ports[] = {{"@HTTP_PORT@", node.http_port},

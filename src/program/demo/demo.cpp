@@ -7,6 +7,7 @@
 
 #include "demo/chat.h"
 #include "demo/front.h"
+#include "demo/models_tour.h"
 #include "demo/story.h"
 #include "http/server/server.h"
 #include "platform/handover.h"
@@ -32,7 +33,7 @@ void invite(Stage& stage) {
                std::string(kAlice.password) + ") or bob (" + std::string(kBob.password) + ").");
   narrator.say(" In the dashboard, " + site.origin() +
                "/admin/dashboard, alice is an admin and bob a viewer.");
-  if (site.has_models)
+  if (site.has_models())
     narrator.say(" Each user makes keys and sees their spending at http://" + site.account_host() + ".");
   narrator.say(" Kill a node with kill -9 (pids:" + pids + ") and keep clicking.");
   narrator.say(" Configurations, secrets and logs are in " + site.folder + ".");
@@ -87,7 +88,7 @@ class Demo {
     KITH_CO_TRY(auto app_listener, ports.network.listen(on_loopback(0)));
     KITH_CO_TRY(const auto site,
                 Site::make(ports, front_listener->local_endpoint().port, app_listener->local_endpoint().port,
-                           options_.config_keys.contains("providers")));
+                           options_.models != nullptr ? options_.models->configuration : ""));
     const auto client = http::make_client(ports, {});
     ChatApplication application(*client, *site);
     Front front(ports.loop, *client, *site);
@@ -116,9 +117,7 @@ class Demo {
   runtime::Task<Result<void>> perform(Stage& stage, ChatApplication& chat) {
     KITH_CO_TRY_VOID(co_await show_sessions(stage));
     KITH_CO_TRY_VOID(co_await show_modes(stage));
-    if (stage.site.has_models) KITH_CO_TRY_VOID(co_await show_models(stage));
-    if (stage.site.has_models) KITH_CO_TRY_VOID(co_await show_people(stage));
-    if (stage.site.has_models) KITH_CO_TRY_VOID(co_await show_chat(stage, chat));
+    if (options_.models != nullptr) KITH_CO_TRY_VOID(co_await options_.models->show(stage, chat));
     narrator_.say("\n " + narrator_.bold("All checks passed."));
     if (options_.once) co_return Result<void>();
     invite(stage);

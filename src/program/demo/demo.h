@@ -4,15 +4,15 @@
 
 #include <cstdint>
 #include <ostream>
-#include <set>
-#include <string>
 
 namespace kith::demo {
 
+struct ModelsTour;
+
 struct Options {
-  bool once = false;                  // exit after the checks; otherwise serve until SIGINT or SIGTERM
-  uint16_t port = 8080;               // of the load balancer; another one is taken if it is in use
-  std::set<std::string> config_keys;  // the top-level keys that this program has
+  bool once = false;                   // exit after the checks; otherwise serve until SIGINT or SIGTERM
+  uint16_t port = 8080;                // of the load balancer; another one is taken if it is in use
+  const ModelsTour* models = nullptr;  // if the program has the LLM gateway
 };
 
 // Returns the exit status: 0 when every check has passed, otherwise 1, with the ends of the nodes' logs in

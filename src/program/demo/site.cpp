@@ -98,9 +98,9 @@ std::vector<std::string> child_environment() {
 }
 
 Result<std::unique_ptr<Site>> Site::make(runtime::Ports& ports, uint16_t front_port, uint16_t app_port,
-                                         bool has_models) {
+                                         std::string models_configuration) {
   auto site = std::make_unique<Site>();
-  site->has_models = has_models;
+  site->models_configuration = std::move(models_configuration);
   site->front_port = front_port;
   site->app_port = app_port;
   for (size_t i = 0; i < site->nodes.size(); ++i) site->nodes[i].name = static_cast<char>('a' + i);

@@ -28,7 +28,7 @@ class Site {
  public:
   // Makes a temporary folder, and writes the configurations and secrets into it.
   static Result<std::unique_ptr<Site>> make(runtime::Ports& ports, uint16_t front_port, uint16_t app_port,
-                                            bool has_models);
+                                            std::string models_configuration);
   ~Site();  // kills the nodes and removes the folder
 
   Result<void> start(Node& node) const;
@@ -43,7 +43,8 @@ class Site {
 
   std::array<Node, 3> nodes;
   uint16_t front_port = 0, app_port = 0;
-  bool has_models = false;  // the program has the LLM gateway
+  std::string models_configuration;  // "" in a program without the LLM gateway
+  bool has_models() const { return !models_configuration.empty(); }
   std::string folder;
   std::string master_key, client_secret;
 };

@@ -36,6 +36,7 @@
 #include "crypto/ed25519.h"
 #include "crypto/password.h"
 #include "demo/demo.h"
+#include "demo/models_tour.h"
 #include "platform/service_identity.h"
 #include "platform/system.h"
 #include "platform/wall_clock.h"
@@ -190,7 +191,7 @@ class Commands {
   int join(const Options& options) { return join_cluster(shell_, options.join, options.source); }
   int demo(const Options& options) {
     demo::Options chosen = options.demo;
-    for (const config::Property& key : config_codec().shape.properties) chosen.config_keys.insert(key.name);
+    chosen.models = demo::models_tour();
     return demo::run(chosen, shell_.out, shell_.err);
   }
 

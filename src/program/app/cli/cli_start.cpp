@@ -24,7 +24,7 @@ namespace kith::app {
 namespace {
 
 constexpr Duration kStartOrStopTimeout = 120s, kStartOrStopPoll = 50ms;
-constexpr Duration kHealthDelay = 5s;  // the health follows a new configuration only at the node's next look
+constexpr Duration kHealthDelay = 5s;  // a node that has just taken a configuration may be too busy to answer
 constexpr const char* kSystemBridgeFile = "/etc/kith-bridge/bridge.yaml";
 
 bool comes_true_in_time(const std::function<bool()>& condition, Duration timeout = kStartOrStopTimeout) {

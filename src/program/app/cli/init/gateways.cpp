@@ -14,6 +14,10 @@ bool names_one_of(const Interview& interview, const std::vector<const InitFlag*>
                              [&interview](const InitFlag* flag) { return !interview.given(*flag).empty(); });
 }
 
+bool names_models(const Interview& interview) {
+  return models_setup() != nullptr && names_one_of(interview, models_setup()->flags);
+}
+
 // Returns the connector's name.
 Result<std::string> plan_gateway_login(Interview& interview, InitPlan& plan, const http::Url& url) {
   KITH_TRY(std::string provider, interview.offer(kProviderFlag, [](const std::string& value) {
@@ -40,7 +44,7 @@ Result<void> plan_gateways(Interview& interview, FirstSecrets& secrets, InitPlan
   std::vector<InitModelProvider> models;
   std::string tools;
   if (plan.has_models) {
-    KITH_TRY(models, plan_models(interview, plan, connector));
+    KITH_TRY(models, models_setup()->plan(interview, plan, connector));
   }
   if (has_tools) {
     KITH_TRY(tools, plan_tools(interview, secrets, plan));
@@ -53,23 +57,23 @@ Result<void> plan_gateways(Interview& interview, FirstSecrets& secrets, InitPlan
   plan.blocks.resize(site_start);
   KITH_TRY_VOID(plan.has_own_users ? plan_mail(interview, secrets, plan)
                                    : plan_client_secret(interview, secrets, plan, connector));
-  KITH_TRY(const std::string providers, plan_model_providers(interview, secrets, models));
-  plan.blocks += providers + site;
+  if (plan.has_models) {
+    KITH_TRY(const std::string providers, models_setup()->plan_providers(interview, secrets, models));
+    plan.blocks += providers;
+  }
+  plan.blocks += site;
   return {};
 }
 
-}  // namespace
-
 Journey models_journey() {
   return {.name = "models",
-          .summary = "give developers language models, each within a budget",
-          .flags = model_flags(),
-          .is_chosen = [](const Interview& interview) { return names_one_of(interview, model_flags()); },
-          .plan =
-              [](Interview& interview, FirstSecrets& secrets, InitPlan& plan) {
-                plan.has_models = true;
-                return plan_gateways(interview, secrets, plan, false);
-              }};
+          .summary = models_setup()->summary,
+          .flags = models_setup()->flags,
+          .is_chosen = names_models,
+          .plan = [](Interview& interview, FirstSecrets& secrets, InitPlan& plan) {
+            plan.has_models = true;
+            return plan_gateways(interview, secrets, plan, false);
+          }};
 }
 
 Journey tools_journey() {
@@ -79,9 +83,18 @@ Journey tools_journey() {
           .is_chosen = [](const Interview& interview) { return names_one_of(interview, tool_flags()); },
           .plan =
               [](Interview& interview, FirstSecrets& secrets, InitPlan& plan) {
-                plan.has_models = names_one_of(interview, model_flags());
+                plan.has_models = names_models(interview);
                 return plan_gateways(interview, secrets, plan, true);
               }};
+}
+
+}  // namespace
+
+std::vector<Journey> journeys() {
+  std::vector<Journey> all{protect_journey(), company_journey()};
+  if (models_setup() != nullptr) all.push_back(models_journey());
+  all.push_back(tools_journey());
+  return all;
 }
 
 }  // namespace kith::app

@@ -5,16 +5,24 @@
 
 namespace kith::app {
 
-std::vector<const InitFlag*> model_flags();
 struct InitModelProvider {
   std::string name, type, base_url;
 };
-// Takes those flags, and appends `llm` to the plan's blocks. `connector` is the type of the login.
-Result<std::vector<InitModelProvider>> plan_models(Interview& interview, InitPlan& plan,
-                                                   std::string_view connector);
-// Gets their API keys, and returns the block `providers`.
-Result<std::string> plan_model_providers(Interview& interview, FirstSecrets& secrets,
-                                         const std::vector<InitModelProvider>& providers);
+// Its file is linked only into a program that has the LLM gateway (cmake/Rooms.cmake).
+struct ModelsSetup {
+  const char* summary;
+  std::vector<const InitFlag*> flags;
+  // Takes those flags, and appends `llm` to the plan's blocks. `connector` is the type of the login.
+  Result<std::vector<InitModelProvider>> (*plan)(Interview& interview, InitPlan& plan,
+                                                 std::string_view connector);
+  // Gets their API keys, and returns the block `providers`.
+  Result<std::string> (*plan_providers)(Interview& interview, FirstSecrets& secrets,
+                                        const std::vector<InitModelProvider>& providers);
+};
+// For the generated list of modes alone.
+const ModelsSetup* make_models_setup();
+// The build generates it. Null in a program without the LLM gateway.
+const ModelsSetup* models_setup();
 
 std::vector<const InitFlag*> tool_flags();
 // Takes those flags, and returns items of `apps`.

@@ -57,13 +57,9 @@ struct Journey {
 
 Journey protect_journey();
 Journey company_journey();
-Journey models_journey();
-Journey tools_journey();
 
 // The last one that says so is chosen.
-inline std::vector<Journey> journeys() {
-  return {protect_journey(), company_journey(), models_journey(), tools_journey()};
-}
+std::vector<Journey> journeys();
 
 // As a YAML text that no character can end.
 std::string yaml_quoted(std::string_view text);

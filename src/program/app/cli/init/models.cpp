@@ -84,10 +84,6 @@ const char* source_of_teams(std::string_view connector, bool has_teams) {
   return "A person's group is their team, so let your provider send the claim groups.\n";
 }
 
-}  // namespace
-
-std::vector<const InitFlag*> model_flags() { return {&kModelsFlag, &kBudgetFlag, &kTeamFlag}; }
-
 Result<std::vector<InitModelProvider>> plan_models(Interview& interview, InitPlan& plan,
                                                    std::string_view connector) {
   std::vector<InitModelProvider> providers;
@@ -138,6 +134,16 @@ Result<std::string> plan_model_providers(Interview& interview, FirstSecrets& sec
                  : " }\n";
   }
   return block;
+}
+
+}  // namespace
+
+const ModelsSetup* make_models_setup() {
+  static const ModelsSetup kSetup{"give developers language models, each within a budget",
+                                  {&kModelsFlag, &kBudgetFlag, &kTeamFlag},
+                                  plan_models,
+                                  plan_model_providers};
+  return &kSetup;
 }
 
 }  // namespace kith::app
