@@ -87,7 +87,7 @@ class QuickStarts(TutorialTest):
 
     def finish(self, page):
         self.assertEqual(self.type("kith validate 2>&1\n"), "configuration is valid")
-        status, well, stop = re.search(r'`(kith status)` says "(.*?)" `(.*?)`', page).groups()
+        status, well, stop = re.search(r'`(kith status)` says "(.*?)"[^`]*`(.*?)`', page).groups()
         self.assertIn(well, self.type(status + "\n"))
         self.type(stop + "\n")
 
