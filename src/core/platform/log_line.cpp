@@ -1,12 +1,14 @@
 #include "platform/log_line.h"
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <cstdint>
 #include <cstring>
-#include <limits>
+#include <numeric>
 
 #include "base/byte_block.h"
+#include "base/copy_text.h"
 #include "base/recycle.h"
 #include "base/text.h"
 #include "base/utf8.h"
@@ -23,51 +25,26 @@ constexpr std::string_view kOrder[] = {
     "bytes_in",    "bytes_out", "upstream",   "served_by", "forwarded_to", "user_id",
     "session_ref", "decision",  "rule",       "reason",    "error",        "error_code"};
 
-// Stands in a JSON string as it is.
-template <class Text>  // a ByteBlock, or one signed char
-auto is_plain(Text text) {
+// Stands in a JSON string as it is. Both take a ByteBlock, or one signed char.
+constexpr auto is_plain = [](auto text) {
   return (text >= 0x20) & (text != '"') & (text != '\\') & (text != 0x7f);
-}
+};
 // Needs no quotes in key=value form.
-template <class Text>
-auto is_word(Text text) {
+constexpr auto is_word = [](auto text) {
   return (text > ' ') & (text != '"') & (text != '\\') & (text != 0x7f) & (text != '=');
+};
+// The same with half the comparisons, but false for '!'. With 1 added, 0x7f is negative too.
+ByteBlock is_surely_word(ByteBlock text) {
+  using Unsigned [[gnu::vector_size(sizeof(ByteBlock))]] = uint8_t;
+  const auto raised = std::bit_cast<ByteBlock>(std::bit_cast<Unsigned>(text) + 1);
+  return (raised > '"' + 1) & (text != '\\') & (text != '=');
 }
 
-bool all(ByteBlock truths) { return bits_of(truths) == 0xffff; }
-
-// Copies a text of one to two words by its first and its last, and fills a block with these. A block that is
-// put together in memory cannot be read until all its parts are written.
-template <class Word>
-ByteBlock copy_ends(char* to, std::string_view text) {
-  constexpr uint64_t kRepeat = ~uint64_t{0} / std::numeric_limits<Word>::max();
-  auto copy = [&](size_t at) {
-    Word word;
-    std::memcpy(&word, text.data() + at, sizeof word);
-    std::memcpy(to + at, &word, sizeof word);
-    return word * kRepeat;
-  };
-  using Halves = uint64_t __attribute__((vector_size(sizeof(ByteBlock))));
-  return std::bit_cast<ByteBlock>(Halves{copy(0), copy(text.size() - sizeof(Word))});
-}
-
-// Whether all characters are such. They are copied on the way.
-template <class Test>  // for a ByteBlock
-[[gnu::always_inline]] inline bool copy_if_all(char* to, std::string_view text, Test test) {
-  ByteBlock block;
-  if (text.size() < sizeof block) {
-    if (text.size() >= 8) return all(test(copy_ends<uint64_t>(to, text)));
-    if (text.size() >= 4) return all(test(copy_ends<uint32_t>(to, text)));
-    if (text.size() >= 2) return all(test(copy_ends<uint16_t>(to, text)));
-    return text.empty() || all(test(copy_ends<uint8_t>(to, text)));
-  }
-  const size_t last = text.size() - sizeof block;  // overlaps what was copied before
-  for (size_t i = 0;; i = std::min(i + sizeof block, last)) {
-    std::memcpy(&block, text.data() + i, sizeof block);
-    if (!all(test(block))) return false;
-    std::memcpy(to + i, &block, sizeof block);
-    if (i == last) return true;
-  }
+template <class Test>
+bool all(std::string_view text, Test test) {
+  for (; text.size() >= sizeof(ByteBlock); text.remove_prefix(sizeof(ByteBlock)))
+    if (bits_of(test(load_block(text.data()))) != 0xffff) return false;
+  return std::ranges::all_of(text, [test](char c) { return test(static_cast<signed char>(c)) != 0; });
 }
 
 // A number as JSON has it (RFC 8259 section 6) without an exponent, or a boolean. Anything else gets
@@ -84,14 +61,73 @@ bool is_bare(std::string_view text) {
   return dot == std::string_view::npos || digits(text.substr(dot + 1));
 }
 
+// Nearly all lines of the access log need neither an escape nor a cut. This copies the fields unseen, and
+// then counts the special characters of the whole line: there must be none but those that it has put between
+// them.
+template <bool Json>
+class PlainWriter {
+ public:
+  explicit PlainWriter(char* to) : begin_(to), at_(to) {
+    if (Json) *at_++ = '{';
+  }
+
+  [[gnu::always_inline]] void add(std::string_view key, std::string_view value, bool quoted = true) {
+    if (value.empty() || static_cast<size_t>(at_ - begin_) + key.size() + value.size() > kMaxLogValue) {
+      is_whole_ = false;
+    } else if (Json) {
+      put_quoted(key);
+      *at_++ = ':';
+      if (quoted || !is_bare(value)) {
+        put_quoted(value);
+      } else {
+        at_ = copy_text(at_, value);
+      }
+      *at_++ = ',';
+    } else {
+      char* const sign = copy_text(at_, key);
+      *sign = '=';
+      char* const blank = copy_text(sign + 1, value);
+      *blank = ' ';
+      at_ = blank + 1;
+      own_specials_ += 2;
+    }
+  }
+
+  // Null when the line needs a Writer.
+  char* finish() {
+    if (!is_whole_ || count_specials() != own_specials_) return nullptr;
+    return copy_text(at_ - 1, Json ? "}\n" : "\n");  // in place of the last separator
+  }
+
+ private:
+  void put_quoted(std::string_view text) {
+    *at_ = '"';
+    at_ = copy_text(at_ + 1, text);
+    *at_++ = '"';
+    own_specials_ += 2;
+  }
+
+  int count_specials() {
+    static_assert(kMaxLogValue + 16 <= kMaxLogLine && kMaxLogValue / sizeof(ByteBlock) + 2 <= INT8_MAX);
+    std::memset(at_, 'x', sizeof(ByteBlock));
+    ByteBlock others{};
+    const char* block = begin_;
+    for (; block < at_; block += sizeof(ByteBlock))
+      others -= Json ? is_plain(load_block(block)) : is_surely_word(load_block(block));
+    const auto each = std::bit_cast<std::array<uint8_t, sizeof others>>(others);
+    return static_cast<int>(block - begin_) - std::accumulate(each.begin(), each.end(), 0);
+  }
+
+  char* const begin_;
+  char* at_;
+  int own_specials_ = 0;
+  bool is_whole_ = true;
+};
+
 class Writer {
  public:
   Writer(char* to, bool json) : json_(json), begin_(to), at_(to) {
     if (json) put("{");
-  }
-
-  void add(std::string_view key, std::string_view value, bool quoted = true) {
-    if (!add_words(key, value)) add_any(key, value, quoted);
   }
 
   char* finish() {
@@ -99,23 +135,7 @@ class Writer {
     return at_;
   }
 
- private:
-  // Nearly all fields of the key=value form need neither quotes nor a cut. False: nothing was added.
-  bool add_words(std::string_view key, std::string_view value) {
-    static_assert(kMaxLogValue + 4 <= kMaxLogLine);
-    const auto used = static_cast<size_t>(at_ - begin_);
-    if (json_ || used == 0 || value.empty() || used + key.size() + value.size() > kMaxLogValue) return false;
-    const auto are_words = [](ByteBlock some) { return is_word(some); };
-    char* const blank = at_;
-    char* const sign = blank + 1 + key.size();
-    if (!copy_if_all(blank + 1, key, are_words) || !copy_if_all(sign + 1, value, are_words)) return false;
-    *blank = ' ';
-    *sign = '=';
-    at_ = sign + 1 + value.size();
-    return true;
-  }
-
-  [[gnu::noinline]] void add_any(std::string_view key, std::string_view value, bool quoted) {
+  void add(std::string_view key, std::string_view value, bool quoted = true) {
     char* const before = at_;
     const bool first = at_ - begin_ == (json_ ? 1 : 0);
     if (json_) {
@@ -136,6 +156,7 @@ class Writer {
     if (at_ - begin_ + 2 > static_cast<ptrdiff_t>(kMaxLogLine)) at_ = before;
   }
 
+ private:
   void put(std::string_view text) {
     std::memcpy(at_, text.data(), text.size());
     at_ += text.size();
@@ -157,18 +178,15 @@ class Writer {
 bool Writer::put_without_quotes(std::string_view value, bool quoted) {
   if (value.empty() || value.size() > kMaxLogValue) return false;
   if (json_ && (quoted || !is_bare(value))) return false;
-  if (!copy_if_all(at_, value, [](ByteBlock some) { return is_word(some); })) return false;
-  at_ += value.size();
+  if (!all(value, is_word)) return false;
+  put(value);
   return true;
 }
 
 // Text as the inside of a JSON string, cut when it gets long: valid UTF-8 stays, all else (controls,
 // quotes, broken or overlong sequences, line separators that some readers break at) is escaped.
 void Writer::put_escaped(std::string_view text) {
-  if (text.size() <= kMaxLogValue && copy_if_all(at_, text, [](ByteBlock some) { return is_plain(some); })) {
-    at_ += text.size();
-    return;
-  }
+  if (!text.empty() && text.size() <= kMaxLogValue && all(text, is_plain)) return put(text);
   char* const end = at_ + kMaxLogValue;
   while (!text.empty()) {
     if (at_ >= end) return put("...");
@@ -210,7 +228,7 @@ size_t Writer::put_one_escaped(std::string_view text) {
   return size;
 }
 
-void add_in_order(Writer& out, std::span<const Field> fields, bool session_ref) {
+recycle::Vector<Field> in_order(std::span<const Field> fields) {
   struct Place {
     size_t rank;
     const Field* field;
@@ -222,19 +240,19 @@ void add_in_order(Writer& out, std::span<const Field> fields, bool session_ref) 
   recycle::Vector<Place> places;
   places.reserve(fields.size());
   for (const Field& field : fields) {
-    if (field.key == "session_ref" && !session_ref) continue;
     const auto* known = std::find(std::begin(kOrder), std::end(kOrder), field.key);
     places.push_back({static_cast<size_t>(known - std::begin(kOrder)), &field});
   }
   std::stable_sort(places.begin(), places.end());
-  for (const Place& place : places) out.add(place.field->key, place.field->value(), place.field->quoted);
+  recycle::Vector<Field> ordered;
+  ordered.reserve(places.size());
+  for (const Place& place : places) ordered.push_back(*place.field);
+  return ordered;
 }
 
-}  // namespace
-
-char* write_line(char* to, const LoggerConfig& config, const LogLine& line) {
-  const bool json = config.json_output;
-  Writer out(to, json);
+template <class AnyWriter>
+char* write_with(AnyWriter out, const LoggerConfig& config, const LogLine& line) {
+  const bool json = config.json_output, has_session = config.log_session_id;
   out.add(json ? "time" : "ts", line.time);
   out.add("level", kLevelNames[static_cast<size_t>(line.level)]);
   if (json) {
@@ -244,15 +262,20 @@ char* write_line(char* to, const LoggerConfig& config, const LogLine& line) {
     out.add("service", line.component);
     out.add("msg", line.message);
   }
-  if (config.field_ordering) {
-    add_in_order(out, line.fields, config.log_session_id);
-  } else {
-    for (const Field& field : line.fields) {
-      if (config.log_session_id || field.key != "session_ref")
-        out.add(field.key, field.value(), field.quoted);
-    }
-  }
+  for (const Field& field : line.fields)
+    if (has_session || field.key != "session_ref") out.add(field.key, field.value(), field.quoted);
   return out.finish();
+}
+
+}  // namespace
+
+char* write_line(char* to, const LoggerConfig& config, LogLine line) {
+  const recycle::Vector<Field> ordered =
+      config.field_ordering ? in_order(line.fields) : recycle::Vector<Field>();
+  if (config.field_ordering) line.fields = ordered;
+  char* const end = config.json_output ? write_with(PlainWriter<true>(to), config, line)
+                                       : write_with(PlainWriter<false>(to), config, line);
+  return end != nullptr ? end : write_with(Writer(to, config.json_output), config, line);
 }
 
 }  // namespace kith::platform

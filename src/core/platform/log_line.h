@@ -23,6 +23,6 @@ inline constexpr size_t kMaxLogValue = 1500;  // bytes, after escaping; leaves r
 inline constexpr size_t kLogLineRoom = kMaxLogLine + 2 * kMaxLogValue + 64;
 
 // Writes the line with its newline, kMaxLogLine bytes at most; returns where it ends.
-char* write_line(char* to, const LoggerConfig& config, const LogLine& line);
+char* write_line(char* to, const LoggerConfig& config, LogLine line);
 
 }  // namespace kith::platform

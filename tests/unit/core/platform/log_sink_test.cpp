@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "base/json.h"
+#include "platform/log_line.h"
 #include "platform/time_layout.h"
 
 namespace kith::platform {
@@ -106,6 +107,28 @@ TEST(LogSink, a_quote_is_escaped_at_any_place_in_a_text_of_any_length) {
       ASSERT_TRUE(parsed) << quoted;
       EXPECT_EQ(parsed->at("plain"), plain.c_str());
       EXPECT_EQ(parsed->at("quoted"), quoted.c_str());
+    }
+  }
+}
+
+// A line of plain words takes a shortcut, which an empty field bars.
+TEST(LogSink, any_byte_at_any_place_is_written_alike_with_and_without_the_shortcut) {
+  for (const bool json : {false, true}) {
+    LoggerConfig config;
+    config.json_output = json;
+    const auto written = [&config](std::span<const Field> fields) {
+      std::array<char, kLogLineRoom> room;
+      return std::string(room.data(), write_line(room.data(), config, {"t", Level::info, "c", "m", fields}));
+    };
+    for (int byte = 0; byte < 256; ++byte) {
+      for (size_t at = 0; at < 17; ++at) {
+        const std::string text = std::string(16, 'x').insert(at, 1, static_cast<char>(byte));
+        const std::array fields{Field("n", 7), Field("value", text), Field(text, true), Field("e", "")};
+        std::string expected = written(fields);
+        const std::string_view empty = json ? R"(,"e":"")" : R"( e="")";
+        expected.erase(expected.rfind(empty), empty.size());
+        ASSERT_EQ(written(std::span(fields).first(3)), expected) << byte << " at " << at;
+      }
     }
   }
 }
