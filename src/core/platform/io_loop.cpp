@@ -349,8 +349,8 @@ IoLoop::~IoLoop() = default;
 void IoLoop::run() { state_->run(); }
 void IoLoop::stop() { state_->stop(); }
 void IoLoop::call_singly() { state_->may_gather = false; }
-MonoTime IoLoop::now() const { return state_->on_this_thread() ? state_->now : clock_now(); }
-WallTime IoLoop::wall_now() const { return state_->on_this_thread() ? state_->wall_now : system_time(); }
+MonoTime IoLoop::now() const { return running_here == state_.get() ? state_->now : clock_now(); }
+WallTime IoLoop::wall_now() const { return running_here == state_.get() ? state_->wall_now : system_time(); }
 void IoLoop::post(std::function<void()> fn) { state_->post(std::move(fn)); }
 runtime::Timer IoLoop::call_at(MonoTime when, std::function<void()> fn) {
   return state_->timers.add(when, std::move(fn));
