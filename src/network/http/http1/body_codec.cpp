@@ -1,5 +1,7 @@
 #include "http/http1/body_codec.h"
 
+#include <charconv>
+
 #include "base/check.h"
 #include "http/chars.h"
 
@@ -107,10 +109,7 @@ Result<void> BodyDecoder::end() {
 }
 
 ChunkLine::ChunkLine(uint64_t size) {
-  static constexpr char kDigits[] = "0123456789abcdef";
-  int shift = 60;
-  while (shift > 0 && (size >> shift) == 0) shift -= 4;
-  for (; shift >= 0; shift -= 4) text_[length_++] = kDigits[(size >> shift) & 15];
+  length_ = static_cast<size_t>(std::to_chars(text_, text_ + sizeof text_, size, 16).ptr - text_);
   text_[length_++] = '\r';
   text_[length_++] = '\n';
 }

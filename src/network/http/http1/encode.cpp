@@ -6,6 +6,7 @@
 #include <ctime>
 
 #include "base/check.h"
+#include "base/copy_text.h"
 #include "base/text.h"
 #include "http/chars.h"
 #include "http/hop_headers.h"
@@ -39,18 +40,18 @@ class HeadWriter {
   HeadWriter(const HeadWriter&) = delete;
   HeadWriter& operator=(const HeadWriter&) = delete;
 
-  HeadWriter& put(std::string_view text) {
+  [[gnu::always_inline]] HeadWriter& put(std::string_view text) {
     KITH_CHECK(text.size() <= static_cast<size_t>(end_ - at_));
-    at_ += text.copy(at_, text.size());
+    at_ = copy_text(at_, text);
     return *this;
   }
   void put_number(uint64_t number) { at_ = std::to_chars(at_, end_, number).ptr; }
-  void put_field(std::string_view name, std::string_view value) {
+  [[gnu::always_inline]] void put_field(std::string_view name, std::string_view value) {
     KITH_CHECK(name.size() + value.size() + 4 <= static_cast<size_t>(end_ - at_));
-    char* to = at_ + name.copy(at_, name.size());
+    char* to = copy_text(at_, name);
     *to++ = ':';
     *to++ = ' ';
-    to += value.copy(to, value.size());
+    to = copy_text(to, value);
     *to++ = '\r';
     *to++ = '\n';
     at_ = to;

@@ -1,6 +1,8 @@
 #include <algorithm>
+#include <bit>
 #include <cstring>
 
+#include "base/byte_block.h"
 #include "base/text.h"
 #include "http/authority.h"
 #include "http/chars.h"
@@ -51,16 +53,30 @@ std::string_view why_no_name(std::string_view line) {
   return line.find(':') == line.npos ? "header line without a colon" : "malformed header name";
 }
 
-// One field line into fields; returns why it is refused, or "". The line lies in the headers' own text.
-std::string_view parse_field(std::string_view line, Fields& fields) {
-  size_t colon = 0;
-  while (colon < line.size() && chars::is(line[colon], chars::kToken)) ++colon;
-  if (colon == 0 || colon == line.size() || line[colon] != ':') return why_no_name(line);
-  const std::string_view name = line.substr(0, colon);
-  std::string_view value = trim(line.substr(colon + 1));
-  if (!chars::all_value(value)) return "control character in a header value";
+// Where the first character stands that no field value may have, such as the CR that ends it.
+size_t find_end_of_value(std::string_view lines, size_t at) {
+  for (; at + sizeof(ByteBlock) <= lines.size(); at += sizeof(ByteBlock)) {
+    const ByteBlock block = load_block(&lines[at]);
+    const uint64_t ends = bits_of((((block & ~0x1f) == 0) & (block != '\t')) | (block == 0x7f));
+    if (ends != 0) return at + static_cast<size_t>(std::countr_zero(ends));
+  }
+  while (chars::is(lines[at], chars::kValue)) ++at;
+  return at;
+}
 
-  switch (name_key(name)) {
+// Moves the first field line into fields; returns why it is refused, or "". The lines lie in the headers' own
+// text, and end with CRLF.
+std::string_view take_field(std::string_view& lines, Fields& fields) {
+  size_t colon = 0;
+  while (chars::is(lines[colon], chars::kToken)) ++colon;
+  if (colon == 0 || lines[colon] != ':') return why_no_name(lines.substr(0, lines.find('\n')));
+  const size_t end = find_end_of_value(lines, colon + 1);
+  if (lines[end] != '\r' || lines[end + 1] != '\n') return "control character in a header value";
+  const std::string_view name(lines.data(), colon), value = trim({&lines[colon + 1], end - colon - 1});
+  lines.remove_prefix(end + 2);
+
+  const uint32_t key = name_key(name);
+  switch (key) {
     case kContentLengthKey:
       if (!iequals(name, "content-length")) break;
       if (fields.content_length) return "repeated Content-Length";
@@ -86,7 +102,7 @@ std::string_view parse_field(std::string_view line, Fields& fields) {
       break;
     default: break;
   }
-  fields.headers.add_parsed(name, value);
+  fields.headers.add_view({name, value, key, true});
   return "";
 }
 
@@ -94,15 +110,9 @@ std::string_view parse_field(std::string_view line, Fields& fields) {
 std::string_view parse_fields(std::string_view lines, size_t count, Fields& fields) {
   fields.headers.reserve(count, lines.size());
   lines = fields.headers.own(lines);  // one copy; every name and value is a view into it
-  for (;;) {
-    // The scanner saw to it that each LF has its CR and that the empty line is there.
-    size_t end = lines.find('\n');
-    std::string_view line = lines.substr(0, end - 1);
-    if (line.empty()) break;
-    std::string_view why = parse_field(line, fields);
-    if (!why.empty()) return why;
-    lines.remove_prefix(end + 1);
-  }
+  // The scanner saw to it that each LF has its CR and that the empty line is there.
+  while (!lines.starts_with("\r\n"))
+    if (const std::string_view why = take_field(lines, fields); !why.empty()) return why;
   if (fields.chunked && fields.content_length) return "both Content-Length and Transfer-Encoding";
   return "";
 }

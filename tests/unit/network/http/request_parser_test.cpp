@@ -66,6 +66,18 @@ TEST(RequestParser, GivesTheSameResultForEverySplitOfTheBytes) {
   EXPECT_EQ(parser.head().headers.get("a"), "1");
 }
 
+TEST(RequestParser, RefusesAControlCharacterAtAnyPlaceInAValue) {
+  for (int byte = 0; byte < 256; ++byte) {
+    const bool is_allowed = byte == '\t' || (byte >= ' ' && byte != 0x7f);
+    for (size_t at = 1; at < 40; ++at) {
+      const std::string value = std::string(40, 'x').insert(at, 1, static_cast<char>(byte));
+      const Outcome out = parse("GET / HTTP/1.1\r\nHost: a\r\nX-Value: " + value + "\r\n\r\n");
+      ASSERT_EQ(out.state, is_allowed ? HeadState::complete : HeadState::refused) << byte << " at " << at;
+      ASSERT_EQ(out.head.headers.get("X-Value"), is_allowed ? value : "");
+    }
+  }
+}
+
 TEST(RequestParser, KeepAliveFollowsVersionAndConnection) {
   EXPECT_FALSE(parse_ok("GET / HTTP/1.1\r\nHost: a\r\nConnection: x, Close\r\n\r\n").head.keep_alive);
   EXPECT_FALSE(parse_ok("GET / HTTP/1.0\r\n\r\n").head.keep_alive);
