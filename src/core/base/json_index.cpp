@@ -19,8 +19,10 @@ namespace {
   return is_same_folded(unescape(escaped), name);
 }
 
+}  // namespace
+
 // Most strings differ from the word in their size or their first byte.
-inline bool spells(std::string_view escaped, std::string_view word) {
+bool spells(std::string_view escaped, std::string_view word) {
   if (escaped.size() < word.size()) return false;
   if (word.empty()) return escaped.empty();
   if (escaped[0] != word[0] && escaped[0] != '\\') return false;
@@ -31,8 +33,6 @@ inline bool spells(std::string_view escaped, std::string_view word) {
   }
   return false;
 }
-
-}  // namespace
 
 bool folds_to(Json key, std::string_view name) {
   const std::string_view spelt = key.escaped();

@@ -45,6 +45,7 @@ class JsonIndex {
   const char* problem_ = "";
   size_t problem_offset_ = 0;
   size_t media_bytes_ = 0;
+  bool has_all_levels_ = false;
 };
 
 // A value in an index, or an absent one. Asking a value for what it is not gives an empty result, so a path
@@ -83,6 +84,15 @@ class Json {
   // Iteration gives the items of an array, or the values of an object, which have a key().
   Json first() const;
   Json key() const { return {index_, at_ - 1}; }
+  // Whether the test holds for a key or a string at any depth, as it stands between its quotes. Also true
+  // when the index cannot tell, since it lacks this value or some levels. It spares a search of long texts.
+  template <class Test>
+  bool may_have_string(Test test) const {
+    if (index_ == nullptr || !index_->has_all_levels_) return true;
+    for (uint32_t at = at_, end = index_->nodes_[at_].next; at < end; ++at)
+      if (const Json value(index_, at); value.is_string() && test(value.inside_quotes())) return true;
+    return false;
+  }
 
   class Iterator {
    public:
@@ -113,6 +123,9 @@ class Json {
   const JsonIndex* index_ = nullptr;
   uint32_t at_ = 0;
 };
+
+// Whether the inside of a string decodes to the word, which has no backslash.
+bool spells(std::string_view escaped, std::string_view word);
 
 // Whether a parser that ignores case, as Go's does, takes this key for the name, which is ASCII.
 bool folds_to(Json key, std::string_view name);

@@ -10,6 +10,10 @@
 #include "base/text.h"
 #include "base/utf8.h"
 
+#ifdef __x86_64__
+#include <immintrin.h>
+#endif
+
 namespace kith {
 
 namespace {
@@ -42,27 +46,72 @@ size_t skip_plain_words(std::string_view text, size_t at) {
   return at + 8 <= text.size() ? at + plain_prefix(text.data() + at) : at;
 }
 
-// For source code and prose, which have an escape every few bytes. It passes over ASCII and the escapes of a
-// quote, a line end and a tab, and stops before anything else, or within the last 64 bytes.
-size_t skip_usual_escapes(std::string_view text, size_t at) {
-  constexpr size_t kStep = 64;
-  while (at + kStep <= text.size()) {
-    uint64_t slashes = 0, quotes = 0, letters = 0, unusual = 0;
+constexpr size_t kEscapeStep = 64;
+
+// A bit for each byte of a step.
+struct Marks {
+  uint64_t slashes = 0, quotes = 0, letters = 0, unusual = 0;
+};
+
+Marks marks_of(const char* bytes) {
+  Marks marks;
 #pragma GCC unroll 4
-    for (size_t i = 0; i < kStep; i += sizeof(ByteBlock)) {
-      const ByteBlock block = load_block(text.data() + at + i);
-      slashes |= bits_of(block == '\\') << i;
-      quotes |= bits_of(block == '"') << i;
-      letters |= bits_of((block == 'n') | (block == 't')) << i;
-      unusual |= bits_of(block < ' ') << i;
-    }
+  for (size_t i = 0; i < kEscapeStep; i += sizeof(ByteBlock)) {
+    const ByteBlock block = load_block(bytes + i);
+    marks.slashes |= bits_of(block == '\\') << i;
+    marks.quotes |= bits_of(block == '"') << i;
+    marks.letters |= bits_of((block == 'n') | (block == 't')) << i;
+    marks.unusual |= bits_of(block < ' ') << i;
+  }
+  return marks;
+}
+
+template <Marks (*MarksOf)(const char*)>
+[[gnu::always_inline]] inline size_t skip_usual_escapes_by(std::string_view text, size_t at) {
+  while (at + kEscapeStep <= text.size()) {
+    const auto [slashes, quotes, letters, unusual] = MarksOf(text.data() + at);
     // This is true up to the first pair of backslashes, and the first of those is a stop.
     const uint64_t escaped = slashes << 1;
     const uint64_t stops = (unusual & ~escaped) | (quotes & ~escaped) | (escaped & ~(quotes | letters)) >> 1;
     if (stops != 0) return at + static_cast<size_t>(std::countr_zero(stops));
-    at += kStep - (slashes >> (kStep - 1));  // an escape is not split
+    at += kEscapeStep - (slashes >> (kEscapeStep - 1));  // an escape is not split
   }
   return at;
+}
+
+#ifdef __x86_64__
+using WideBlock [[gnu::vector_size(32)]] = int8_t;
+
+[[gnu::target("avx2")]] uint64_t wide_bits_of(WideBlock holds) {
+  return static_cast<uint32_t>(_mm256_movemask_epi8(reinterpret_cast<__m256i>(holds)));
+}
+
+[[gnu::target("avx2")]] Marks wide_marks_of(const char* bytes) {
+  Marks marks;
+#pragma GCC unroll 2
+  for (size_t i = 0; i < kEscapeStep; i += sizeof(WideBlock)) {
+    WideBlock block;
+    std::memcpy(&block, bytes + i, sizeof block);
+    marks.slashes |= wide_bits_of(block == '\\') << i;
+    marks.quotes |= wide_bits_of(block == '"') << i;
+    marks.letters |= wide_bits_of((block == 'n') | (block == 't')) << i;
+    marks.unusual |= wide_bits_of(block < ' ') << i;
+  }
+  return marks;
+}
+
+[[gnu::target("avx2"), gnu::flatten]] size_t skip_usual_escapes_widely(std::string_view text, size_t at) {
+  return skip_usual_escapes_by<wide_marks_of>(text, at);
+}
+#endif
+
+// For source code and prose, which have an escape every few bytes. It passes over ASCII and the escapes of a
+// quote, a line end and a tab, and stops before anything else, or within the last 64 bytes.
+size_t skip_usual_escapes(std::string_view text, size_t at) {
+#ifdef __x86_64__
+  if (__builtin_cpu_supports("avx2")) return skip_usual_escapes_widely(text, at);
+#endif
+  return skip_usual_escapes_by<marks_of>(text, at);
 }
 
 bool is_json_hex_digit(char c) { return is_digit(c) || (lower(c) >= 'a' && lower(c) <= 'f'); }
@@ -73,51 +122,99 @@ bool looks_like_media(std::string_view string) {
   return std::all_of(data.begin(), data.end(), [](char c) { return c >= '+' && c <= 'z' && c != ','; });
 }
 
+constexpr const char* kInvalid = "is not valid JSON";
+
+struct StringEnd {
+  size_t at = 0;                  // of the closing quote, or of the problem
+  const char* problem = nullptr;  // null: there is none
+};
+
+// at: where the inside of the string begins.
+[[gnu::noinline]] StringEnd find_string_end(std::string_view text, size_t at) {
+  const auto current = [&] { return at < text.size() ? static_cast<uint8_t>(text[at]) : uint8_t{0}; };
+  for (;;) {
+    at = skip_plain_words(text, at);
+    const uint8_t c = current();
+    if (c == '"') return {at};
+    if (c < ' ') return {at, kInvalid};
+    if (c != '\\') {
+      const size_t size = c >= 0x80 ? utf8_size(text.substr(at)) : 1;
+      if (size == 0) return {at, "is not UTF-8"};
+      at += size;
+      continue;
+    }
+    ++at;
+    switch (current()) {
+      case '"':
+      case '\\':
+      case '/':
+      case 'b':
+      case 'f':
+      case 'n':
+      case 'r':
+      case 't': at = skip_usual_escapes(text, at + 1); continue;
+      case 'u': break;
+      default: return {at, kInvalid};
+    }
+    const std::string_view code = text.substr(at + 1, 4);
+    if (code.size() < 4 || !std::all_of(code.begin(), code.end(), is_json_hex_digit)) return {at, kInvalid};
+    at += 5;
+  }
+}
+
 }  // namespace
 
+// It lives in registers, as long as it holds no array and all its functions are inlined.
 class JsonScanner {
  public:
-  // Notes in the index the values that lie in fewer than `noted_depth` containers.
-  JsonScanner(JsonIndex& index, std::string_view text, size_t noted_depth)
-      : index_(index), text_(text), noted_depth_(noted_depth) {}
+  // Only what lies below the depth is read. Clearing it would cost more than scanning a small value.
+  struct Stack {
+    std::array<char, kMaxJsonDepth> closers;
+    std::array<uint32_t, kMaxJsonDepth> open_nodes;
+  };
 
-  bool whole_text() {
+  // Notes in the index the values that lie in fewer than `noted_depth` containers.
+  JsonScanner(JsonIndex& index, Stack& stack, std::string_view text, size_t noted_depth)
+      : index_(index), stack_(stack), text_(text), noted_depth_(noted_depth) {}
+
+  [[gnu::always_inline]] bool whole_text() {
     if (text_.starts_with("\xEF\xBB\xBF")) at_ = 3;
     if (!whole_value()) return false;
     peek();
     return at_ == text_.size() || fail();
   }
 
-  size_t value_size() { return whole_value() ? at_ : 0; }
+  [[gnu::always_inline]] size_t value_size() { return whole_value() ? at_ : 0; }
 
  private:
-  bool whole_value() {
+  [[gnu::always_inline]] bool whole_value() {
     do {
       const size_t depth_before = depth_;
       if (!value()) return false;
       const bool opened = depth_ > depth_before;
-      if (!(opened && peek() != closers_[depth_ - 1]) && !after_value()) return false;
-      if (depth_ > 0 && closers_[depth_ - 1] == '}' && !key()) return false;
+      if (!(opened && peek() != closer()) && !after_value()) return false;
+      if (depth_ > 0 && closer() == '}' && !key()) return false;
     } while (depth_ > 0);
     return true;
   }
 
-  bool fail(const char* problem = "is not valid JSON") {
+  [[gnu::always_inline]] bool fail(const char* problem = kInvalid) {
     index_.problem_ = problem;
     index_.problem_offset_ = at_;
     return false;
   }
 
-  char current() const { return at_ < text_.size() ? text_[at_] : '\0'; }
+  [[gnu::always_inline]] char closer() const { return stack_.closers[depth_ - 1]; }
+  [[gnu::always_inline]] char current() const { return at_ < text_.size() ? text_[at_] : '\0'; }
 
-  char peek() {
+  [[gnu::always_inline]] char peek() {
     for (;; ++at_) {
       const char c = current();
-      if (c != ' ' && c != '\n' && c != '\r' && c != '\t') return c;
+      if (c > ' ' || (c != ' ' && c != '\n' && c != '\r' && c != '\t')) return c;
     }
   }
 
-  bool take(char c) {
+  [[gnu::always_inline]] bool take(char c) {
     if (current() != c) return false;
     ++at_;
     return true;
@@ -137,8 +234,8 @@ class JsonScanner {
     const size_t start = at_;
     if (c == '{' || c == '[') {
       if (depth_ == kMaxJsonDepth) return fail("is nested more than 128 levels deep");
-      open_nodes_[depth_] = static_cast<uint32_t>(index_.nodes_.size());
-      closers_[depth_] = c == '{' ? '}' : ']';
+      stack_.open_nodes[depth_] = static_cast<uint32_t>(index_.nodes_.size());
+      stack_.closers[depth_] = c == '{' ? '}' : ']';
       if (!note(at_++)) return false;
       ++depth_;
       return true;
@@ -153,20 +250,20 @@ class JsonScanner {
   }
 
   // Closes the containers that end here, and takes the comma before the next value.
-  bool after_value() {
+  [[gnu::always_inline]] bool after_value() {
     while (depth_ > 0) {
       peek();
       if (take(',')) return true;
-      if (!take(closers_[depth_ - 1])) return fail();
+      if (!take(closer())) return fail();
       if (--depth_ >= noted_depth_) continue;
-      JsonIndex::Node& node = index_.nodes_[open_nodes_[depth_]];
+      JsonIndex::Node& node = index_.nodes_[stack_.open_nodes[depth_]];
       node.size = static_cast<uint32_t>(at_) - node.offset;
       node.next = static_cast<uint32_t>(index_.nodes_.size());
     }
     return true;
   }
 
-  bool key() {
+  [[gnu::always_inline]] bool key() {
     if (peek() != '"') return fail();
     const size_t start = at_;
     if (!string() || !note(start)) return false;
@@ -174,19 +271,19 @@ class JsonScanner {
     return take(':') || fail();
   }
 
-  bool word(std::string_view expected) {
+  [[gnu::always_inline]] bool word(std::string_view expected) {
     if (!text_.substr(at_).starts_with(expected)) return fail();
     at_ += expected.size();
     return true;
   }
 
-  bool digits() {
+  [[gnu::always_inline]] bool digits() {
     const size_t start = at_;
     while (is_digit(current())) ++at_;
     return at_ > start || fail();
   }
 
-  bool number() {
+  [[gnu::always_inline]] bool number() {
     take('-');
     if (!take('0') && !digits()) return false;
     if (take('.') && !digits()) return false;
@@ -206,60 +303,21 @@ class JsonScanner {
         return true;
       }
     }
-    return long_string(start);
-  }
-
-  bool long_string(size_t start) {
-    for (;;) {
-      at_ = skip_plain_words(text_, at_);
-      const auto c = static_cast<uint8_t>(current());
-      if (c == '"') break;
-      if (c == '\\') {
-        if (!escape()) return false;
-      } else if (c >= 0x80) {
-        const size_t size = utf8_size(text_.substr(at_));
-        if (size == 0) return fail("is not UTF-8");
-        at_ += size;
-      } else if (c >= ' ') {
-        ++at_;
-      } else {
-        return fail();
-      }
-    }
+    const StringEnd end = find_string_end(text_, start);
+    at_ = end.at;
+    if (end.problem != nullptr) return fail(end.problem);
     const size_t size = at_++ - start;
     if (size >= kMinMediaBytes && noted_depth_ > 0 && looks_like_media(text_.substr(start, size)))
       index_.media_bytes_ += size;
     return true;
   }
 
-  bool escape() {
-    ++at_;
-    switch (current()) {
-      case '"':
-      case '\\':
-      case '/':
-      case 'b':
-      case 'f':
-      case 'n':
-      case 'r':
-      case 't': at_ = skip_usual_escapes(text_, at_ + 1); return true;
-      case 'u': break;
-      default: return fail();
-    }
-    const std::string_view code = text_.substr(at_ + 1, 4);
-    if (code.size() < 4 || !std::all_of(code.begin(), code.end(), is_json_hex_digit)) return fail();
-    at_ += 5;
-    return true;
-  }
-
   JsonIndex& index_;
+  Stack& stack_;
   std::string_view text_;
   size_t noted_depth_;
   size_t at_ = 0;
   size_t depth_ = 0;
-  // Only what lies below depth_ is read. Clearing them would cost more than scanning a small value.
-  std::array<char, kMaxJsonDepth> closers_;
-  std::array<uint32_t, kMaxJsonDepth> open_nodes_;
 };
 
 size_t json_value_size(std::string_view text) {
@@ -269,7 +327,8 @@ size_t json_value_size(std::string_view text) {
     if (end < text.size() && text[end] == '"') return end + 1;
   }
   JsonIndex unused;
-  return JsonScanner(unused, text, 0).value_size();
+  JsonScanner::Stack stack;
+  return JsonScanner(unused, stack, text, 0).value_size();
 }
 
 bool JsonIndex::parse(std::string_view text, size_t levels) {
@@ -278,8 +337,10 @@ bool JsonIndex::parse(std::string_view text, size_t levels) {
   nodes_.clear();
   nodes_.reserve(kUsualNodes);
   media_bytes_ = 0;
+  has_all_levels_ = levels >= kMaxJsonDepth;
   problem_ = "is too large";
-  if (text.size() < UINT32_MAX && JsonScanner(*this, text, levels + 1).whole_text()) return true;
+  JsonScanner::Stack stack;
+  if (text.size() < UINT32_MAX && JsonScanner(*this, stack, text, levels + 1).whole_text()) return true;
   nodes_.clear();
   return false;
 }

@@ -6,16 +6,8 @@ namespace kith::modes::llm::dialects {
 
 namespace {
 
-[[gnu::noinline]] bool is_key_spelt_as(std::string_view inside, std::string_view key) {
-  return inside.find('\\') == std::string_view::npos ? inside == key : unescape(inside) == key;
-}
-
-// Most keys differ in their size or their first byte.
-inline bool member_has_key(std::string_view body, const Request::Member& member, std::string_view key) {
-  if (member.key_size - 2 < key.size()) return false;
-  const char first = body[member.key + 1];
-  if (!key.empty() && first != key.front() && first != '\\') return false;
-  return is_key_spelt_as(body.substr(member.key + 1, member.key_size - 2), key);
+bool member_has_key(std::string_view body, const Request::Member& member, std::string_view key) {
+  return spells(body.substr(member.key + 1, member.key_size - 2), key);
 }
 
 }  // namespace

@@ -60,6 +60,19 @@ TEST(JsonIndex, DecodesOnDemandAndLeavesDeepLevelsRaw) {
   EXPECT_FALSE(index.root()["deep"]["x"].first()["y"]);
 }
 
+TEST(JsonIndex, RulesOutAStringOnlyWhereItHasSeenAll) {
+  const auto is_deep = [](std::string_view text) { return text == "deep"; };
+  constexpr std::string_view kText = R"({"a":[{"b":"deep"}],"c":[{"deep":1}],"d":["not deep",2]})";
+  JsonIndex index;
+  ASSERT_TRUE(index.parse(kText));
+  EXPECT_TRUE(index.root()["a"].may_have_string(is_deep));
+  EXPECT_TRUE(index.root()["c"].may_have_string(is_deep));
+  EXPECT_FALSE(index.root()["d"].may_have_string(is_deep));
+  ASSERT_TRUE(index.parse(kText, 1));
+  EXPECT_TRUE(index.root()["d"].may_have_string(is_deep));
+  EXPECT_TRUE(Json().may_have_string(is_deep));
+}
+
 TEST(JsonText, HasTheDepthOfTheIndexAndNoByteOrderMark) {
   const auto nested = [](size_t depth) { return std::string(depth, '[') + std::string(depth, ']'); };
   EXPECT_TRUE(is_json(nested(kMaxJsonDepth)));
