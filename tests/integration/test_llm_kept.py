@@ -40,6 +40,11 @@ class OneWorker(SpendingTest):
         self.put("model-pricing", MODEL, {"per_request": 8})
         self.assert_over_budget()
 
+    def test_a_key_in_use_admits_no_near_miss(self):
+        for near in (self.caller[:-1], self.caller + "x", self.caller.removeprefix("sk_kith_")):
+            self.assert_refused(self.chat(MODEL, key=near), 401)
+            self.assert_served(self.chat(MODEL, key=self.caller), "east")
+
     def test_a_key_is_restricted_and_then_deactivated(self):
         key = self.write("POST", "/auth-keys", {"name": "changing"})
         self.assert_served(self.chat(MODEL, key=key["value"]), "east")

@@ -1,12 +1,29 @@
-// A count of millionths or billionths as a decimal fraction, without the cost and the rounding of a double.
+// Numbers as text, without the cost of a string or the rounding of a double.
 #pragma once
 
 #include <array>
+#include <charconv>
+#include <concepts>
 #include <cstdint>
 #include <string_view>
 
 namespace kith {
 
+class Digits {
+ public:
+  template <std::integral Number>
+  explicit Digits(Number number) {
+    size_ = static_cast<size_t>(std::to_chars(digits_.begin(), digits_.end(), number).ptr - digits_.begin());
+  }
+
+  std::string_view text() const { return {digits_.data(), size_}; }  // refers to this object
+
+ private:
+  std::array<char, 20> digits_{};
+  size_t size_ = 0;
+};
+
+// A count of millionths or billionths as a decimal fraction.
 template <int Places>
 class Decimal {
  public:

@@ -24,7 +24,8 @@ bool ends_with_mark(std::string_view text) {
 }  // namespace
 
 // A quote within a string follows a backslash, so a quote after a letter is rare in a long prompt.
-bool History::may_need_repair(std::string_view body) {
+bool History::may_need_repair(std::string_view body, Json indexed) {
+  if (!indexed.may_have_string([](std::string_view text) { return ends_with_mark(text); })) return false;
   size_t at = 1;
   for (; at + sizeof(ByteBlock) <= body.size(); at += sizeof(ByteBlock)) {
     const char* const block = body.data() + at;

@@ -36,7 +36,8 @@ struct RepairedBody {
 class History {
  public:
   // Far quicker than the constructor, and false for most requests that are no part of a tool loop.
-  static bool may_need_repair(std::string_view body);
+  // indexed: the body, if the caller has parsed it.
+  static bool may_need_repair(std::string_view body, Json indexed = {});
 
   // The body has passed the scan, and outlives this. whole: the body with all its levels, or an index without
   // a root if it has too many values.

@@ -1,5 +1,7 @@
 #include "modes/llm/dialects/json_writer.h"
 
+#include "base/decimal.h"
+
 namespace kith::modes::llm::dialects {
 
 JsonWriter& JsonWriter::end_object() {
@@ -40,7 +42,7 @@ JsonWriter& JsonWriter::text(std::string_view key, std::string_view value) {
 }
 
 JsonWriter& JsonWriter::number(std::string_view key, uint64_t value) {
-  return raw(key, std::to_string(value));
+  return raw(key, Digits(value).text());
 }
 
 JsonWriter& JsonWriter::member(Json value) {

@@ -360,12 +360,7 @@ runtime::Task<std::optional<Refusal>> Ledger::admit(const Call& call, const Dema
         std::min(demand.max_tokens.value_or(usual), usual) * std::max<uint64_t>(demand.choices, 1);
     co_return std::nullopt;
   }
-  ticket.reservation = std::make_unique<Reservation>(
-      parts, call, demand,
-      demand.exposure != nullptr ? Exposure(*demand.exposure)
-      : needs_exposure           ? exposure_of(demand.body, demand.path, demand.upload,
-                                               parts.config.reserved_output_tokens, demand.indexed)
-                                 : Exposure());
+  ticket.reservation = std::make_unique<Reservation>(parts, call, demand, needs_exposure);
   Reservation& reservation = *ticket.reservation;
   if (has_tokens && ticket.known_input) reservation.estimate.start_from(ticket.input_known_for(*model));
   ticket.usual_output = reservation.estimate.usual_output() * reservation.estimate.choices();

@@ -79,11 +79,15 @@ bool has_any_of_stem(std::string_view json, std::string_view stem,
          });
 }
 
-bool may_have_a_file(std::string_view json) {
+bool may_name_a_file(std::string_view json) {
   return has_any_of_stem(json, R"("file)",
                          {R"("file_id")", R"("file_url")", R"("fileUri")", R"("file_uri")"}) ||
-         has_any_of_stem(json, R"("cached)", {R"("cachedContent")", R"("cached_content")"}) ||
-         has_literal(json, "application/pdf");
+         has_any_of_stem(json, R"("cached)", {R"("cachedContent")", R"("cached_content")"});
+}
+
+// Without such a key or string, a request has no long cache, no link, and no name of a file.
+bool is_telling(std::string_view text) {
+  return text == "1h" || text.ends_with("url") || text.starts_with("file") || text.starts_with("cached");
 }
 
 // Unlike a text that speaks of PDFs, or a function with a parameter of such a name.
@@ -141,11 +145,13 @@ class Reading {
     read_members();
     if (out_.most_tool_calls == 0) out_.likely_tool_calls = out_.most_tool_calls = fewest_stated_calls_;
     out_.choices = std::min(out_.choices * prompts_, kMaxMultiple);
-    out_.writes_long_cache = has_literal(json_, R"("1h")");
+    const bool has_telling = root_.may_have_string([](std::string_view text) { return is_telling(text); });
+    out_.writes_long_cache = has_telling && has_literal(json_, R"("1h")");
     out_.can_limit_tools = out_.most_tool_calls > 0 && !has_unlimited_tool_;
-    const uint64_t links = count_links(json_);
+    const uint64_t links = has_telling ? count_links(json_) : 0;
     has_unseen_input_ = has_unseen_input_ || (links > 0 && has_literal(json_, R"("document")"));
-    if (has_unseen_input_ || may_have_a_file(json_)) {
+    if (has_unseen_input_ || (has_telling && may_name_a_file(json_)) ||
+        has_literal(json_, "application/pdf")) {
       out_.most.input_tokens += kUnseenFileTokens;
       if (has_unseen_input_ || surely_has_a_file(json_)) out_.file_tokens = kUnseenFileTokens;
     }
@@ -435,8 +441,15 @@ Exposure exposure_of(std::string_view json, std::string_view path, std::string_v
                      uint64_t reserved_tokens, Json indexed) {
   Exposure exposure;
   Reading reading(json, reserved_tokens, exposure, indexed);
-  const std::string words = lower(path);
-  if (has_literal(words, "batch") && !words.ends_with(":batchembedcontents")) {
+  const auto read_generation = [&](bool is_for_gemini) {
+    reading.read_generation();
+    // Another API ignores Gemini's field, which must not make its reservation smaller.
+    if (!is_for_gemini) exposure.max_tokens.reset();
+  };
+  if (path.empty()) {
+    read_generation(false);
+  } else if (const std::string words = lower(path);
+             has_literal(words, "batch") && !words.ends_with(":batchembedcontents")) {
     reading.read_batch();
   } else if (has_literal(words, "tuning") || has_literal(words, "/realtime")) {
     exposure.is_unbounded = true;
@@ -456,9 +469,7 @@ Exposure exposure_of(std::string_view json, std::string_view path, std::string_v
     exposure.likely.rerank_searches = exposure.most.rerank_searches = 1;
     exposure.is_presumed = true;
   } else {
-    reading.read_generation();
-    // Another API ignores Gemini's field, which must not make its reservation smaller.
-    if (!words.ends_with("generatecontent")) exposure.max_tokens.reset();
+    read_generation(words.ends_with("generatecontent"));
   }
   return exposure;
 }

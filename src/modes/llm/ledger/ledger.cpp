@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/decimal.h"
+#include "base/recycle.h"
 #include "base/utf8.h"
 #include "gateway/config.h"
 #include "gateway/routes.h"
@@ -25,7 +26,7 @@ constexpr size_t kMaxFactBytes = 256;  // of what a client or a provider chose
 
 using Dollars = Decimal<9>;  // of a metering::Amount
 
-class CallFacts final : public gateway::ModeFacts {
+class CallFacts final : public gateway::ModeFacts, public recycle::Object {
  public:
   void add(const Call& call, const Outcome& outcome, const RequestRecord& record) {
     const Model& model = outcome.model;
@@ -283,8 +284,7 @@ void Ledger::settle(const Call& call, Ticket& ticket, const Outcome& outcome) {
   }
   if (completed) usage = &*completed;
   Parts::Spent spent;
-  for (const metering::Share& share : ticket.hold.shares)
-    if (share.unit == metering::Unit::money) spent.windows.push_back(window_name(share.window));
+  spent.windows = parts_->window_names.of_budgets(ticket.hold.shares);
   for (const Ticket::Timeout& timeout : ticket.timeouts) {
     const bool is_of_last_model =
         timeout.model.provider_name == outcome.model.provider_name && timeout.model.id == outcome.model.id;
@@ -337,9 +337,9 @@ void Ledger::add_limit_headers(const Ticket& ticket, http::Headers& headers) con
   if (tightest == nullptr || tightest->unit == metering::Unit::money ||
       tightest->unit == metering::Unit::places)
     return;
-  headers.add_named("X-RateLimit-Limit", std::to_string(tightest->limit));
-  headers.add_named("X-RateLimit-Remaining", std::to_string(tightest->left));
-  headers.add_named("X-RateLimit-Reset", std::to_string(tightest->window.ends_ms / 1000));
+  headers.add_named("X-RateLimit-Limit", Digits(tightest->limit).text());
+  headers.add_named("X-RateLimit-Remaining", Digits(tightest->left).text());
+  headers.add_named("X-RateLimit-Reset", Digits(tightest->window.ends_ms / 1000).text());
 }
 
 }  // namespace kith::modes::llm::ledger

@@ -55,7 +55,7 @@ class Ledger::Parts {
 
   struct Spent {
     metering::Amount tokens = 0, money = 0;
-    std::vector<std::string> windows{};  // of the budgets that are charged, by name
+    std::span<const std::string> windows{};  // of the budgets that are charged, by name
   };
   // Prices and records one answer, or one attempt that timed out.
   void usage_log(const Call& call, const Outcome& outcome, const Usage* usage, Spent& spent);
@@ -67,6 +67,7 @@ class Ledger::Parts {
   BudgetAlerts* const alerts;  // likewise
   CallMetrics metrics;
   Biller biller;
+  WindowNames window_names;
 
   // Whether a budget covers the call, or may cover its fallback although the first choice is exempt.
   bool may_have_budgets(const Call& call);

@@ -59,10 +59,14 @@ uint64_t longest_answer_of(const traits::Traits& traits) {
   return traits.max_output_tokens == 0 && is_newest ? kLongestOutputTokens : traits.max_output_tokens;
 }
 
-Reservation::Reservation(Ledger::Parts& ledger_parts, const Call& asked, const Demand& demand, Exposure read)
+Reservation::Reservation(Ledger::Parts& ledger_parts, const Call& asked, const Demand& demand,
+                         bool reads_exposure)
     : parts(ledger_parts),
       call(asked),
-      exposure(std::move(read)),
+      exposure(demand.exposure != nullptr ? Exposure(*demand.exposure)
+               : reads_exposure           ? exposure_of(demand.body, demand.path, demand.upload,
+                                                        parts.config.reserved_output_tokens, demand.indexed)
+                                          : Exposure()),
       estimate(demand, exposure, parts.config.reserved_output_tokens),
       takes_limits(demand.takes_limits),
       is_compaction(demand.is_compaction) {}

@@ -11,7 +11,8 @@
 namespace kith::modes::llm::ledger {
 
 struct Reservation : recycle::Object {
-  Reservation(Ledger::Parts& ledger_parts, const Call& asked, const Demand& demand, Exposure read);
+  // reads_exposure: from the body, unless the demand has one.
+  Reservation(Ledger::Parts& ledger_parts, const Call& asked, const Demand& demand, bool reads_exposure);
   Reservation(const Reservation&) = delete;
   Reservation& operator=(const Reservation&) = delete;
 

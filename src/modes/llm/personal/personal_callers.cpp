@@ -67,8 +67,10 @@ struct PersonalCallers::Refused {
   gateway::UserChecks::Outcome outcome;
 };
 
-PersonalCallers::PersonalCallers(const SelfServiceConfig& service, const gateway::ModeServices& mode)
+PersonalCallers::PersonalCallers(const SelfServiceConfig& service, const gateway::ModeServices& mode,
+                                 KeyDigests& digests)
     : service_(service),
+      digests_(digests),
       stores_(mode.node.stores),
       loop_(mode.node.ports.loop),
       scope_(mode.scope),
@@ -154,7 +156,7 @@ runtime::Task<PersonalCallers::Found> PersonalCallers::find_key(const gateway::R
     if (all.fails_closed(kPersonalKeyKind))
       co_return Error(Code::unavailable,
                       "A file of this gateway was damaged, and its list of keys may be incomplete.");
-    const crypto::Digest hash = hash_auth_key(value);
+    const crypto::Digest hash = digests_.of(value);
     const rows::RowPtr row = all.find(kPersonalKeyKind, auth_key_id(hash));
     if (!row) continue;
     const CheckedKey* known = checked_.find(hex(hash));
@@ -162,6 +164,7 @@ runtime::Task<PersonalCallers::Found> PersonalCallers::find_key(const gateway::R
         known->revision == revision() &&
         known->holder_row == all.find(kPersonalKeyKind, known->holder_row->id))
       co_return known->caller;
+    digests_.keep(value, hash);
     auto checking = check(row, hash, context.now);
     co_return co_await std::move(checking);
   }

@@ -22,8 +22,8 @@ class PersonalCallers {
  public:
   using Found = Result<std::shared_ptr<const Caller>>;
 
-  // The configuration outlives this.
-  PersonalCallers(const SelfServiceConfig& service, const gateway::ModeServices& mode);
+  // The configuration and the digests outlive this.
+  PersonalCallers(const SelfServiceConfig& service, const gateway::ModeServices& mode, KeyDigests& digests);
   ~PersonalCallers();
 
   // For GET /v1/kith/login. Empty when users cannot log in.
@@ -62,6 +62,7 @@ class PersonalCallers {
   void keep_claims(const rows::RowPtr& holder_row, const KeyHolder& holder);
 
   const SelfServiceConfig& service_;
+  KeyDigests& digests_;
   const state::Stores& stores_;
   runtime::Loop& loop_;
   runtime::Scope& scope_;

@@ -5,6 +5,8 @@
 #include <boost/json/serialize.hpp>
 #include <span>
 
+#include "base/copy_text.h"
+#include "base/decimal.h"
 #include "base/text.h"
 #include "modes/llm/dialects/json_writer.h"
 #include "modes/llm/rows/fields.h"
@@ -105,10 +107,12 @@ Biller::PricePtr Biller::look_up(Lookup lookup, const ProviderModel& model, Wall
   bounded.id = model.id.substr(0, rows::kMaxId);
   const traits::Billing billing = model.rules != nullptr ? model.rules->billing : traits::Billing();
   const auto factor = std::bit_cast<std::array<char, sizeof(double)>>(billing.price_factor);
-  key_.assign({static_cast<char>(lookup), billing.is_vendor ? 'v' : '-', billing.is_regional ? 'r' : '-'});
-  key_.append(factor.data(), factor.size());
-  key_.append(model.provider_type).append(" ").append(model.provider_name).append(" ").append(bounded.id);
-  if (model.rules != nullptr) key_.append("\n").append(model.rules->like_of(bounded.id));
+  const std::array flags{static_cast<char>(lookup), billing.is_vendor ? 'v' : '-',
+                         billing.is_regional ? 'r' : '-'};
+  const bool has_rules = model.rules != nullptr;
+  assign_texts(key_, std::string_view(flags.data(), flags.size()),
+               std::string_view(factor.data(), factor.size()), model.provider_type, " ", model.provider_name,
+               " ", bounded.id, has_rules ? "\n" : "", has_rules ? model.rules->like_of(bounded.id) : "");
   if (const PricePtr* known = prices_.find(key_)) return *known;
   PriceList list(rows_, time);
   Price price = lookup == Lookup::guessed ? list.guess(bounded, guess_) : list.find(bounded);
@@ -246,7 +250,7 @@ std::string with_charge(std::string details, const Usage& tokens, metering::Amou
     details.pop_back();
   }
   details.append(details.size() > 1 ? "," : "").append(is_plain ? R"("plain":true,)" : "");
-  details.append(R"("charged":)").append(std::to_string(charged)).append(R"(,"budgets":[)");
+  details.append(R"("charged":)").append(Digits(charged).text()).append(R"(,"budgets":[)");
   for (const std::string& window : windows)
     details.append(details.ends_with('[') ? "\"" : ",\"").append(window).append("\"");
   return details.append("]}");

@@ -97,12 +97,13 @@ bool Callers::is_master_key(std::string_view value) const {
 
 std::shared_ptr<const Caller> Callers::find_key(std::string_view value, WallTime now) {
   if (rows_ == nullptr) return nullptr;
-  const crypto::Digest hash = hash_auth_key(value);
+  const crypto::Digest hash = digests_.of(value);
   const uint64_t revision = rows_->revision(kAuthKeyKind);
   Key* known = keys_.find(hash);
   if (known == nullptr || known->revision != revision) {
     rows::RowPtr row = rows_->find(kAuthKeyKind, auth_key_id(hash));
     if (!row) return nullptr;
+    digests_.keep(value, hash);
     if (known == nullptr) known = &keys_.put(hash, Key());
     Key& key = *known;
     key.revision = revision;

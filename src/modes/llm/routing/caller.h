@@ -7,6 +7,7 @@
 #include "base/lru_cache.h"
 #include "gateway/context.h"
 #include "modes/llm/config.h"
+#include "modes/llm/routing/key_digests.h"
 #include "modes/llm/rows/auth_key.h"
 #include "modes/llm/rows/budgets.h"
 
@@ -64,6 +65,7 @@ class Callers {
   // denied when its claims give no user path or tenant.
   Result<std::shared_ptr<const Caller>> authenticate(const gateway::RequestContext& context);
   bool is_key_of_gateway(std::string_view value, WallTime now);
+  KeyDigests& digests() { return digests_; }  // shared with the personal keys
 
  private:
   static constexpr size_t kMaxParsedKeys = 8192;  // about 5 MiB
@@ -87,6 +89,7 @@ class Callers {
   const bool master_has_prefix_;
   std::optional<crypto::Digest> master_hash_;
   std::shared_ptr<const Caller> master_;
+  KeyDigests digests_;
   // Only keys that have a row, so a client that guesses evicts nothing.
   LruCache<crypto::Digest, Key, DigestHash> keys_{kMaxParsedKeys};
 };

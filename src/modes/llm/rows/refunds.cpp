@@ -8,6 +8,21 @@ std::string window_name(const metering::Window& window) {
   return std::to_string(window.ends_ms) + "-" + window.limit.hex();
 }
 
+std::span<const std::string> WindowNames::of_budgets(std::span<const metering::Share> shares) {
+  size_t count = 0;
+  for (const metering::Share& share : shares) {
+    if (share.unit != metering::Unit::money) continue;
+    if (count == windows_.size() || windows_[count] != share.window) {
+      windows_.resize(count);
+      names_.resize(count);
+      windows_.push_back(share.window);
+      names_.push_back(window_name(share.window));
+    }
+    ++count;
+  }
+  return std::span(names_).first(count);
+}
+
 Refund Refunds::of(const metering::Window& window) {
   if (const uint64_t revision = rows_.revision(kRefundKind); revision != revision_) {
     revision_ = revision;

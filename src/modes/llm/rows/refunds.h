@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <span>
 
 #include "metering/quota/hold.h"
 #include "modes/llm/rows/kinds.h"
@@ -11,6 +12,17 @@ namespace kith::modes::llm {
 
 // As it stands in a batch's record, and at the beginning of a refund's id.
 std::string window_name(const metering::Window& window);
+
+// Keeps the last names, since calls that follow each other are mostly charged to the same windows.
+class WindowNames {
+ public:
+  // Of the shares of money, as window_name() gives them. They last until the next call.
+  std::span<const std::string> of_budgets(std::span<const metering::Share> shares);
+
+ private:
+  std::vector<metering::Window> windows_;
+  std::vector<std::string> names_;  // of those
+};
 
 // Of all batches in one window.
 struct Refund {

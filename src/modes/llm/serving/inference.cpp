@@ -274,11 +274,11 @@ runtime::Task<void> Inference::run() {
 // After each change of the body.
 Refusal Inference::scan() {
   history_.reset();
-  has_history_ = operation_ != Operation::embed && History::may_need_repair(body());
   whole_ = {};
   // Guardrails and the ledger read the same index. An input to embed may be a million numbers.
-  if (operation_ != Operation::embed && whole_.parse(body()))
-    return dialects::scan_request(ctx_.dialect, operation_, body(), whole_, request_);
+  const bool is_indexed = operation_ != Operation::embed && whole_.parse(body());
+  has_history_ = operation_ != Operation::embed && History::may_need_repair(body(), whole_.root());
+  if (is_indexed) return dialects::scan_request(ctx_.dialect, operation_, body(), whole_, request_);
   whole_ = {};  // a failed parse keeps its memory
   return dialects::scan_request(ctx_.dialect, operation_, body(), request_);
 }

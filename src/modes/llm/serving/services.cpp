@@ -18,7 +18,7 @@ Services::Services(NodeServices& node_services, const gateway::ModeServices& mod
       bodies(mode.node.stores.service<http::BodyBudget>()),
       log(mode.node.log.named("llm")),
       callers(config, node.master_key, node.rows),
-      personal_callers(config.self_service, mode),
+      personal_callers(config.self_service, mode, callers.digests()),
       breakers(node.breaker_store, loop, log),
       signers(node.breaker_store.cache, loop, config.responses_ttl),
       blobs(node.response_store.cache, loop),

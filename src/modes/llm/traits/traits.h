@@ -15,6 +15,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/recycle.h"
+
 namespace kith::modes::llm::traits {
 
 enum Quirk : uint32_t {
@@ -117,8 +119,8 @@ struct Traits {
   uint32_t quirks = 0;
   const Words* efforts = nullptr;  // null: not known. Empty: it takes no effort
   uint64_t max_output_tokens = 0;  // 0: not known
-  std::vector<std::string_view> refused;
-  std::vector<std::string_view> taken;  // fields that its dialect does not have everywhere, such as top_k
+  recycle::Vector<std::string_view> refused;
+  recycle::Vector<std::string_view> taken;  // fields that its dialect does not have everywhere, such as top_k
 
   bool has(Quirk quirk) const { return (quirks & quirk) != 0; }
   bool takes(std::string_view field) const;

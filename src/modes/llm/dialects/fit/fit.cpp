@@ -25,7 +25,7 @@ void fit_responses(Fitting& fitting) {
   const bool reasons = effort ? effort != "none" : fitting.has(traits::kReasonsByDefault);
   if (fitting.has(traits::kNoSampling) || (reasons && fitting.has(traits::kNoSamplingWithReasoning)))
     fitting.drop_sampling();
-  const std::vector<std::string_view>& refused = fitting.model().refused;
+  const auto& refused = fitting.model().refused;
   if (std::ranges::find(refused, "verbosity") == refused.end()) return;
   const Json text = fitting.get("text", 1);
   if (!text["verbosity"] || text["verbosity"] == "medium") return;

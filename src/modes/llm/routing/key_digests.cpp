@@ -1,0 +1,15 @@
+#include "modes/llm/routing/key_digests.h"
+
+namespace kith::modes::llm {
+
+crypto::Digest KeyDigests::of(std::string_view key) {
+  const Entry* known = entries_.find(std::hash<std::string_view>()(key));
+  const bool is_kept = known != nullptr && crypto::equal_constant_time(known->key.reveal(), as_bytes(key));
+  return is_kept ? known->digest : hash_auth_key(key);
+}
+
+void KeyDigests::keep(std::string_view key, const crypto::Digest& digest) {
+  entries_.put(std::hash<std::string_view>()(key), {crypto::Secret(key), digest});
+}
+
+}  // namespace kith::modes::llm

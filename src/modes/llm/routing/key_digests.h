@@ -1,0 +1,33 @@
+// The digests of the API keys in use. To compute one costs as much as parsing a short request.
+//
+// A digest depends on the key's text alone, so nothing ever has to end an entry. Whether the key still holds
+// is a matter of its row. For one loop.
+#pragma once
+
+#include <string_view>
+
+#include "base/lru_cache.h"
+#include "crypto/secret.h"
+#include "modes/llm/rows/auth_key.h"
+
+namespace kith::modes::llm {
+
+class KeyDigests {
+ public:
+  crypto::Digest of(std::string_view key);  // as hash_auth_key() gives it
+  // Only for a key that has a row, so that a guess evicts nothing and a provider's key is never kept.
+  void keep(std::string_view key, const crypto::Digest& digest);
+
+ private:
+  static constexpr size_t kMaxKeys = 8192;
+
+  struct Entry {
+    crypto::Secret key;
+    crypto::Digest digest;
+  };
+  // By std::hash of the key, since a map of strings would compare them in a time that tells how far they
+  // agree.
+  LruCache<size_t, Entry> entries_{kMaxKeys};
+};
+
+}  // namespace kith::modes::llm
