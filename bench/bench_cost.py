@@ -1,10 +1,10 @@
 """Cost: instructions, allocations and system calls for each kind of request
 
 Valgrind counts them while one connection makes the requests, one after the other. The nodes are those of the journey
-Protect, of plain `kith init` with a managed key under a strict budget, and of the benchmark `mcp`. The first two write
-the access log. NGINX proxies the same bytes and parses no body. The kernel's instructions are not counted. The number
-of system calls depends on whether a peer's bytes have arrived by the time of a read, so it needs a quiet machine.
-The other two counts do not.
+Protect, of plain `kith init` with a managed key under a strict budget, of the journey Models with a personal key, and
+of the benchmark `mcp`. All but the last write the access log. NGINX proxies the same bytes and parses no body. The
+kernel's instructions are not counted. The number of system calls depends on whether a peer's bytes have arrived by the
+time of a read, so it needs a quiet machine. The other two counts do not.
 
 Only the threads that serve the requests or run guardrails are counted. The cluster's loop and the writers of usage and
 of the log work by the clock, so their share would depend on Valgrind's speed. The rows of CPU include them.
@@ -13,7 +13,7 @@ A single connection also shares no system calls with others, as those of a busy 
 Details:
 
 Figures are medians of three rounds. Release 0.4.0 is counted too if `KITH_0_4_0_TUNED_BIN` names its
-`build/tuned/kith`. It runs at level 0.4, with the long form of the same file, and has no journey Tools.
+`build/tuned/kith`. It runs at level 0.4, with the long form of the same file, and has no journeys Models and Tools.
 Valgrind comes from conda-forge, which needs `micromamba`.
 """
 
@@ -50,6 +50,7 @@ TITLES = {
     for scene, title in (
         ("proxied_request", "Proxied request"),
         ("model_call", "Model call"),
+        ("personal_call", "Model call with a personal key"),
         ("translated_turn", "Translated agent turn"),
         ("guarded_turn", "Guarded agent turn"),
         ("tool_call", "Tool call"),
@@ -159,6 +160,16 @@ def model_scenes(bench: Any) -> Iterator[Scene]:
     node.process.kill()
 
 
+def personal_scenes(bench: Any) -> Iterator[Scene]:
+    origin = start_origin(bench, llm_saturated.PROVIDER, body=json.dumps(llm_saturated.COMPLETION))
+    provider = f"openai,http://127.0.0.1:{origin}/v1"
+    node = journey_files.models(bench.run, bench.program("kith"), "personal", provider).start()
+    headers = {"Authorization": f"Bearer {node.invite().personal_key()}"}
+    body = llm_saturated.conversation(0)
+    yield Scene("personal_call", node.process, node.http_port, origin, PATHS["chat"], headers, body, b"lorem")
+    node.process.kill()
+
+
 def tool_scenes(bench: Any) -> Iterator[Scene]:
     about, result = map(bench_mcp.response_text, (bench_mcp.ABOUT, text_result("x" * 1024)))
     origin = start_origin(bench, bench_mcp.ORIGIN, about=about, result=result)
@@ -209,8 +220,8 @@ def count_program(bench: Any, who: str, kith: pathlib.Path, of_nginx: Counts | N
     with Run() as run:
         counter, staged = Callgrind(run), copy.copy(bench)
         staged.run, staged.programs = run, counter.wrap(kith)
-        tools = () if who == RELEASE else tool_scenes(staged)
-        for scene in itertools.chain(proxy_scenes(staged, who), model_scenes(staged), tools):
+        journeys = () if who == RELEASE else (personal_scenes(staged), tool_scenes(staged))
+        for scene in itertools.chain(proxy_scenes(staged, who), model_scenes(staged), *journeys):
             counts[scene.name] = count_scene(bench, counter, who, scene)
             if of_nginx is not None:
                 proxied = through_nginx(counter, scene)
