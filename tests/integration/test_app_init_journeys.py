@@ -280,7 +280,15 @@ class Tools(InFolder):
 
     def setUp(self):
         super().setUp()
-        paths = {"/pay": {"post": {"operationId": "pay"}}}
+        plain = {"properties": {"amount": {"type": "number"}}}
+        # A body that may be left out, but not in part, is the one argument `body`.
+        schemas = {"pay": plain, "refund": {**plain, "required": ["amount"]}, "tip": {"allOf": [plain], **plain}}
+        paths = {
+            f"/{name}": {
+                "post": {"operationId": name, "requestBody": {"content": {"application/json": {"schema": one}}}}
+            }
+            for name, one in schemas.items()
+        }
         (self.folder / "shop.json").write_text(json.dumps({"openapi": "3.1.0", "paths": paths}))
 
     def test_the_files_are_short_and_valid(self):
@@ -292,6 +300,17 @@ class Tools(InFolder):
         self.assertLessEqual(len(lines), 25, lines)
         self.assertLessEqual(max(len(re.findall(r"\w:(?: |$)", line)) for line in lines), 5, lines)
         self.assertNotIn(self.stored("bridge.token"), text)
+
+    def test_an_argument_passes_if_one_of_the_tools_may_have_it(self):
+        for call in ("shop.refund:body.amount>1", "shop.*:amount>1", "shop.tip:body.other>1", "files.any:thing>1"):
+            self.init("--force", *URL, *self.STDIO, *self.API, "--approve", call)
+            self.assert_all_is_well()
+
+    def test_a_second_server_of_the_bridge_is_one_more_line(self):
+        self.init(*URL, *self.STDIO)
+        file = self.folder / "bridge.yaml"
+        file.write_text(file.read_text() + "  two: cat\n")
+        self.assertEqual(self.kith("bridge", "--check", file).stdout, "the bridge's file is valid\n")
 
     def test_the_bridges_file_goes_into_the_folder_that_the_package_has_for_it(self):
         own = self.run_.path("site-bridge")
@@ -318,7 +337,11 @@ class Tools(InFolder):
             (["--api", "shop=lost.json"], "lost.json"),
             ([*self.API, "--approve", "shop.pay:amount"], "in quotes"),
             ([*self.API, "--approve", "shp.pay"], "one of the servers"),
-            ([*self.API, "--approve", "shop.py:amount>1000"], "has no tool py"),
+            ([*self.API, "--approve", "shop.py:amount>1000"], "has no tool py, did you mean pay?"),
+            ([*self.API, "--approve", "shop.pay:amuont>1000"], "no argument amuont for pay, did you mean amount?"),
+            ([*self.API, "--approve", "shop.pay:colour>1000"], "no argument colour for pay\n"),
+            ([*self.API, "--approve", "shop.refund:amount>1000"], "did you mean body.amount?"),
+            ([*self.API, "--approve", "shop.refund:body.amuont>1000"], "did you mean body.amount?"),
             (["--approve", "shop.pay"], "there are no tools"),
         ):
             done = self.kith("init", *URL, *words)

@@ -1,7 +1,9 @@
 #include "modes/mcp/tool_names.h"
 
 #include <algorithm>
+#include <set>
 
+#include "base/in_words.h"
 #include "base/text.h"
 #include "config/checks.h"
 #include "modes/mcp/access/rules.h"
@@ -13,6 +15,10 @@ namespace {
 std::string_view new_name_of(const ServerSettings& settings, std::string_view own) {
   const auto tool = std::ranges::find(settings.tools, own, &ToolConfig::name);
   return tool != settings.tools.end() ? std::string_view(tool->rename) : std::string_view();
+}
+
+std::string with_hint(std::string problem, std::optional<std::string_view> meant) {
+  return meant ? problem.append(", did you mean ").append(printable(*meant)).append("?") : problem;
 }
 
 // The tools that the configuration tells of: all of a document, and otherwise those that `tools` has.
@@ -36,13 +42,15 @@ class KnownTools {
       if (others_[i].match(patterns, own_[i])) return own_[i];
     return "";
   }
+  std::string no_such_tool(const std::string& name) const {
+    return with_hint("the document has no tool " + printable(name),
+                     nearest(name, {own_.begin(), own_.end()}));
+  }
 
  private:
   Strings own_;
   std::vector<OtherNames> others_;
 };
-
-std::string no_such_tool(const std::string& name) { return "the document has no tool " + printable(name); }
 
 // "" when there is none.
 std::string policy_name_problem(const KnownTools& known, const std::string& pattern,
@@ -51,8 +59,75 @@ std::string policy_name_problem(const KnownTools& known, const std::string& patt
   if (const std::string own = known.meant_by(pattern); !own.empty())
     return "under the name " + printable(pattern) + " a policy can bar the tool " + printable(own) +
            " but not allow it: write the tool's own name";
-  if (has_document) return no_such_tool(pattern);
+  if (has_document) return known.no_such_tool(pattern);
   return !prefix.empty() && pattern.starts_with(prefix) ? prefixed_name_warning(prefix) : "";
+}
+
+// The paths that its rules and those of its approval read.
+std::set<std::string> arguments_read_by(const PolicyConfig& policy) {
+  constexpr std::string_view kStart = "arguments.";
+  std::set<std::string> paths;
+  const auto add = [&](const std::vector<gateway::Rule>& rules) {
+    for (const gateway::Rule& rule : rules)
+      for (const gateway::Condition& condition : rule.conditions)
+        for (const gateway::Template* operand : {&condition.left, &condition.right})
+          for (const gateway::Template::Part& part : operand->parts)
+            if (part.is_claim && part.text.starts_with(kStart)) paths.insert(part.text.substr(kStart.size()));
+  };
+  add(policy.rules);
+  if (policy.approval) add(policy.approval->when);
+  return paths;
+}
+
+// Null unless this is the whole list of an object's members.
+const json::object* listed_members(const json::value& schema) {
+  if (!schema.is_object()) return nullptr;
+  for (const char* more : {"$ref", "allOf", "anyOf", "oneOf", "if", "dependentSchemas", "patternProperties",
+                           "additionalProperties"})
+    if (const json::value* found = find(schema.get_object(), more); found != nullptr && *found != false)
+      return nullptr;
+  return find_object(schema.get_object(), "properties");
+}
+
+// Nothing if the operation may have the argument. Otherwise the path that was probably meant, or "".
+std::optional<std::string> argument_in_place_of(const Operation& operation, std::string_view path) {
+  const json::object* members = find_object(operation.input_schema, "properties");
+  std::string above;
+  for (const std::string_view step : split(path, '.')) {
+    if (members == nullptr) break;
+    if (const json::value* found = find(*members, step)) {
+      members = listed_members(*found);
+      above.append(step).append(".");
+      continue;
+    }
+    std::vector<std::string_view> names;
+    for (const auto& member : *members) {
+      // Some bodies are the one argument `body`, which the document does not show.
+      const json::object* inner = listed_members(member.value());
+      if (inner != nullptr && inner->contains(step))
+        return above.append(member.key()).append(".").append(step);
+      names.emplace_back(member.key());
+    }
+    const std::optional<std::string_view> near = nearest(step, names);
+    return near ? above.append(*near) : "";
+  }
+  return std::nullopt;
+}
+
+// A condition on a missing argument counts against the caller, so the slip denies each call or has each one
+// approved. It is enough that one of the policy's tools has the argument. "" when there is no problem.
+std::string argument_problem(const Api& api, const Strings& patterns, const std::string& path) {
+  std::optional<std::string> meant;
+  for (const auto& [tool, operation] : api.operations) {
+    if (!matches_any(patterns, tool)) continue;
+    std::optional<std::string> other = argument_in_place_of(operation, path);
+    if (!other) return "";
+    if (!meant || meant->empty()) meant = std::move(other);
+  }
+  if (!meant) return "";  // it is the names of the tools that are wrong
+  const std::string problem =
+      "the document has no argument " + printable(path) + " for " + printable(joined(patterns, " or "));
+  return meant->empty() ? problem : with_hint(problem, *meant);
 }
 
 }  // namespace
@@ -106,14 +181,20 @@ std::vector<NameProblem> find_name_problems(const ServerSettings& settings, cons
   const KnownTools known(settings, prefix, api);
   std::vector<NameProblem> problems;
   for (size_t i = 0; i < settings.policies.size(); ++i) {
-    for (const std::string& pattern : settings.policies[i].tools)
-      if (std::string problem = policy_name_problem(known, pattern, prefix, api != nullptr); !problem.empty())
+    const PolicyConfig& policy = settings.policies[i];
+    const auto add = [&](std::string problem) {
+      if (!problem.empty())
         problems.push_back({config::item("authorization.inbound.policies", i), std::move(problem)});
+    };
+    for (const std::string& pattern : policy.tools)
+      add(policy_name_problem(known, pattern, prefix, api != nullptr));
+    if (api == nullptr) continue;
+    for (const std::string& path : arguments_read_by(policy)) add(argument_problem(*api, policy.tools, path));
   }
   for (size_t i = 0; api != nullptr && i < settings.rate_limits.size(); ++i) {
     for (const std::string& pattern : settings.rate_limits[i].tools)
       if (!known.has(pattern) && known.meant_by(pattern).empty())
-        problems.push_back({config::item("rateLimits", i), no_such_tool(pattern)});
+        problems.push_back({config::item("rateLimits", i), known.no_such_tool(pattern)});
   }
   const auto check_own = [&](std::string key, const std::string& name) {
     if (known.has(name) && name.find('*') == std::string::npos) return;
@@ -121,7 +202,7 @@ std::vector<NameProblem> find_name_problems(const ServerSettings& settings, cons
     if (!own.empty()) {
       problems.push_back({std::move(key), "has no effect: write the tool's own name, " + printable(own)});
     } else if (api != nullptr) {
-      problems.push_back({std::move(key), no_such_tool(name)});
+      problems.push_back({std::move(key), known.no_such_tool(name)});
     } else if (name.find('*') != std::string::npos) {
       problems.push_back({std::move(key), "has no effect: a * is no wildcard here, so list each tool"});
     }

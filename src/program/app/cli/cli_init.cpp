@@ -90,8 +90,8 @@ InitOptions with_init_folder(InitOptions options, const config::Surroundings& ar
   return options;
 }
 
-// A node only warns of a model provider that it has to leave out, and of an approval for a tool that an API's
-// document lacks. The tool that was meant would then run without one.
+// A node only warns of a model provider that it has to leave out, and of an approval for a tool or an
+// argument that an API's document lacks. The approval would then be asked for no call, or for all.
 bool is_slip_in_flags(const InitPlan& plan, const Config& made, const config::Problem& problem) {
   const std::vector<gateway::AppConfig>& apps = made.gateway.apps;
   for (size_t i = 0; i < apps.size(); ++i)

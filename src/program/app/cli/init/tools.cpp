@@ -85,8 +85,8 @@ class ToolsPlanner {
     if (call == value) {
       server->policies += "user },";
     } else {
-      server->policies += "{\n          when: [{ and: [{ greaterThan: [\"{{ arguments." + argument +
-                          " }}\", " + bound + "] }] }] } },";
+      server->policies +=
+          "{ when: [{ and: [{ greaterThan: [\"{{ arguments." + argument + " }}\", " + bound + "] }] }] } },";
     }
     return {};
   }
@@ -96,7 +96,9 @@ class ToolsPlanner {
     std::string text = "  - { type: oidc, name: agents, registration: { dynamic: true }, allow: everyone }\n";
     for (const Server& server : servers_) {
       text.append(server.lines).append("    authorization: { inbound: { policies: [").append(server.policies);
-      text.append(server.policies.empty() ? "" : "\n      ").append(kAllowOtherTools).append("] }");
+      if (!server.approved_tools.contains("*"))
+        text.append(server.policies.empty() ? "" : "\n      ").append(kAllowOtherTools);
+      text += "] }";
       if (server.is_stdio)
         text.append(",\n      outbound: { type: credential, credential: { bearerToken: <")
             .append(kBridgeTokenName)
@@ -111,7 +113,6 @@ class ToolsPlanner {
         "# The file of `kith bridge`. Its token is " + std::string(kBridgeTokenName) +
         " in the node's secrets.yaml.\ntokenHash: " + yaml_quoted(hex(crypto::sha256(token.reveal()))) +
         "\nservers:";
-    if (commands_.size() == 1) return text + " { " + commands_.front() + " }\n";
     for (const std::string& command : commands_) text.append("\n  ").append(command);
     return text + "\n";
   }
