@@ -121,6 +121,9 @@ class QuickStarts(TutorialTest):
         self.assertNotIn("LAB_BASE_URL", printed)
         providers = json.loads(self.type("kith admin providers get status\n"))["providers"]
         self.assertEqual({one["name"] for one in providers}, {"lab", "openai"})
+        printed = self.type(f"OPENAI_API_KEY={provider.api_key} XAI_API_KEY=other {init} --force --start\n")
+        self.assertRegex(printed, "ignores this shell's .*XAI_API_KEY")
+        self.assertNotIn("OPENAI_API_KEY", printed)
 
     def test_tools(self):
         """A client of the harness does what the page has Claude Code do."""

@@ -5,6 +5,7 @@
 #include <sstream>
 
 #include "app/cli/cli_node.h"
+#include "app/cli/cli_start.h"
 #include "app/cli/cli_table.h"
 #include "app/cli/config_folder.h"
 #include "app/cli/current_version.h"
@@ -179,8 +180,7 @@ bool NodeCommands::become_cluster(const std::string& file, const Config& config)
   if (writes) shell_.err << "wrote " << path << '\n';
   shell_.err << "restarting as a cluster of one: people stay signed in, and new connections wait\n";
   const bool is_back = wait_for_health([](const Result<ControlAnswer>& answer) {
-    const std::string_view status = answer ? find_string(answer->body, "status") : "";
-    return !status.empty() && status != "draining" && status != "starting" && status != "syncing";
+    return answer && has_settled(find_string(answer->body, "status"));
   });
   if (!is_back)
     shell_.err << "kith: the node does not serve yet: see `kith status`, and then repeat this command\n";

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <thread>
 
+#include "app/cli/cli_start.h"
 #include "app/cli/cli_table.h"
 #include "app/cli/config_folder.h"
 #include "app/configuration/cluster_file.h"
@@ -257,7 +258,7 @@ int NodeCommands::restart() {
   const bool is_back = wait_for_health([&](const Result<ControlAnswer>& answer) {
     health = answer ? answer->body : json::object();
     status = find_string(health, "status");
-    return status != "" && status != "draining" && status != "starting" && status != "syncing";
+    return has_settled(status);
   });
   if (is_back) {
     shell_.out << "restarted, and " << printable(status, 40) << '\n';

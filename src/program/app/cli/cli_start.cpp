@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "app/cli/config_folder.h"
+#include "app/cli/init/first_secrets.h"
 #include "app/cli/local_config.h"
 #include "base/in_words.h"
 #include "base/text.h"
@@ -83,6 +84,21 @@ std::vector<std::string> stray_provider_variables(const Shell& shell, const Sour
   return names;
 }
 
+// `kith init` has stored the key of such a variable, so the node does use it.
+std::vector<std::string> without_stored_keys(Shell& shell, const SourceOptions& source,
+                                             std::vector<std::string> variables) {
+  FirstSecrets secrets(shell, std::filesystem::path(source.config).replace_filename("secrets.yaml").string());
+  const Result<std::string> text = shell.files.read(source.config);
+  if (!text || !secrets.read()) return variables;
+  std::erase_if(variables, [&](const std::string& variable) {
+    const std::string name = secret_of_key_variable(variable);
+    const Result<crypto::Secret> stored = secrets.find(name);
+    return stored && text->find("<" + name + ">") != std::string::npos &&
+           stored->reveal_text() == trim(shell.around.env(variable).value_or(""));
+  });
+  return variables;
+}
+
 // The packages make their users, but the bare program comes without them.
 bool would_stay_root(const platform::Daemon::Options& options) {
   return !options.user.empty() && ::geteuid() == 0 && ::getpwnam(options.user.c_str()) == nullptr;
@@ -119,10 +135,7 @@ class NodeStarter {
     return answer ? std::string(find_string(answer->body, "status")) : "";
   }
 
-  static bool is_past_start(const std::string& status) {
-    return !status.empty() && status != "starting" && status != "syncing";
-  }
-  bool has_started() const { return is_past_start(health()); }
+  bool has_started() const { return has_settled(health()); }
 
   // Waits while the node starts or drains. One that drains may be leaving, or only restarting.
   bool stays_running(const std::string& state_path) const {
@@ -130,7 +143,7 @@ class NodeStarter {
     comes_true_in_time([&] {
       const std::string status = health();
       has_ended = status.empty() && !is_state_in_use(state_path);
-      return has_ended || (is_past_start(status) && status != "draining");
+      return has_ended || has_settled(status);
     });
     return !has_ended;
   }
@@ -191,8 +204,9 @@ class NodeStarter {
     options.runtime_folder = "/run/kith";
     options.may_bind_low_ports = true;
     options.withheld_variables = stray_provider_variables(shell_, source_);
-    if (!options.withheld_variables.empty())
-      shell_.out << "The node ignores this shell's " << printable(joined(options.withheld_variables))
+    if (const auto ignored = without_stored_keys(shell_, source_, options.withheld_variables);
+        !ignored.empty())
+      shell_.out << "The node ignores this shell's " << printable(joined(ignored))
                  << ". To use such a provider, add it to `providers` in the file, or start with `kith run"
                  << option_ << "`.\n";
     if (would_stay_root(options))
@@ -270,6 +284,10 @@ bool is_run_by_systemd(const Shell& shell, const std::string& file) {
   return std::filesystem::equivalent(file, kDefaultConfig, failed) &&
          std::filesystem::is_directory("/run/systemd/system", failed) &&
          std::ranges::any_of(std::array{"/etc", "/usr/local/lib", "/usr/lib", "/lib"}, has_unit);
+}
+
+bool has_settled(std::string_view status) {
+  return !status.empty() && status != "starting" && status != "syncing" && status != "draining";
 }
 
 bool is_state_in_use(const std::string& state_path) {

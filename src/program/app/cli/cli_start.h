@@ -12,6 +12,9 @@ namespace kith::app {
 // Whether systemd's unit runs the node of this configuration file.
 bool is_run_by_systemd(const Shell& shell, const std::string& file);
 
+// Whether a node with this status of /v1/health is neither on its way up nor down. "": none has responded.
+bool has_settled(std::string_view status);
+
 bool is_state_in_use(const std::string& state_path);
 
 // Stops the node that runs with this configuration, if one does, and waits until it is gone.

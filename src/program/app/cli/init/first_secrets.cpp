@@ -7,6 +7,7 @@
 #include "app/cli/config_folder.h"
 #include "app/cli/init/journey.h"
 #include "base/in_words.h"
+#include "base/text.h"
 #include "config/yaml_tree.h"
 #include "runtime/random.h"
 
@@ -29,6 +30,14 @@ void flatten_first_secrets(const config::Node& map, const std::string& prefix,
 }
 
 }  // namespace
+
+std::string secret_of_key_variable(std::string_view variable) {
+  constexpr std::string_view kEnding = "_API_KEY";
+  if (!variable.ends_with(kEnding)) return "";
+  std::string name = lower(variable.substr(0, variable.size() - kEnding.size()));
+  std::ranges::replace(name, '_', '-');
+  return name + ".api-key";
+}
 
 Result<void> FirstSecrets::read() {
   if (!shell_.files.exists(path_)) return {};

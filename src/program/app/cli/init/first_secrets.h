@@ -10,6 +10,9 @@
 
 namespace kith::app {
 
+// The name under which a variable's key is stored: my-lab.api-key for MY_LAB_API_KEY. "" for other variables.
+std::string secret_of_key_variable(std::string_view variable);
+
 // As a provider, it has the values that the file will have after write().
 class FirstSecrets final : public config::SecretProvider {
  public:

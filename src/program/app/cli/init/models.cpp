@@ -63,9 +63,9 @@ Result<void> check_init_budget(const std::string& value) {
 Result<std::string> plan_model_key(Interview& interview, FirstSecrets& secrets,
                                    const InitModelProvider& provider) {
   if (provider.type == "stand-in") return std::string();
-  const std::string secret_name = provider.name + ".api-key";
   std::string variable = provider.name + "_API_KEY";
   for (char& c : variable) c = c == '-' ? '_' : static_cast<char>(std::toupper(c));
+  const std::string secret_name = secret_of_key_variable(variable);
   const bool is_optional = !provider.base_url.empty() || is_self_hosted_type(provider.type);
   KITH_TRY(const std::string key,
            interview.api_key("API key of " + provider.name + (is_optional ? " (Enter for none)" : ""),
