@@ -3,6 +3,7 @@
 import html
 import json
 import re
+import time
 
 import test_identity_recheck as recheck
 from harness import config_keys
@@ -92,7 +93,7 @@ class WithKeys:
 
 class AtADirectory(WithKeys, recheck.Directory):
     names = "stayer maker former rotator owner other mover leaver banned spender brief holder chooser".split()
-    names += ["listed", "quitter"]
+    names += ["listed", "quitter", "make"]
 
     def test_a_user_makes_a_key_calls_a_model_and_sees_the_cost(self):
         wait_for_room_in_window(86400, 60)
@@ -117,7 +118,13 @@ class AtADirectory(WithKeys, recheck.Directory):
         shown = self.ask(user, "GET")["llm"]
         self.assertEqual((shown["models"], [one["id"] for one in shown["keys"]]), ([SMALL], [key["id"]]))
         self.assertIn(f"ANTHROPIC_BASE_URL={self.provider.issuer}\n", shown["clients"][0]["settings"])
+        [day] = shown["usage_by_day"]
+        self.assertEqual((day["date"], day["requests"]), (time.strftime("%Y-%m-%d", time.gmtime()), 3))
+        self.assertAlmostEqual(day["total_cost"], 0.03)
+        neighbor = self.ask(self.user("make"), "GET")["llm"]  # whose path begins this user's
+        self.assertEqual((neighbor["user_path"], neighbor["usage_by_day"]), ("/team/staff/corp/make", []))
         page = user.get(PAGE).text
+        self.assertIn(f"<bdi>{day['date']}</bdi>: $0.0300", page)
         self.assertIn("$0.9700 <span>left of</span> $1.00", page)
         self.assertNotIn(key["value"], page + json.dumps(shown))
 

@@ -322,6 +322,12 @@ class Overview {
     return html;
   }
 
+  static std::string used_html(const json::object& used, std::string_view title) {
+    return item_html(text_html(used, title) + ": " + dollars_html(used, "total_cost"),
+                     std::to_string(used.at("requests").as_int64()) + " " + label_html("calls,") +
+                         std::to_string(used.at("total_tokens").as_int64()) + " " + label_html("tokens"));
+  }
+
   std::string keys_and_spending(const json::object& models) const {
     if (models.contains("error"))
       return section_html("Keys for models", (array_at(models, "keys").empty() ? "" : keys(models)) + "<p>" +
@@ -330,15 +336,14 @@ class Overview {
         form("make_key", R"(<div class="add"><label for="name">Name of a new key</label>)"
                          R"(<input id="name" name="subject" maxlength="100" required>)"
                          R"(<button type="submit">Make a key</button></div>)");
-    std::string budgets, usage;
+    std::string budgets, usage, days;
     for (const json::value& budget : array_at(models, "budgets")) budgets += budget_html(budget.as_object());
-    for (const json::value& each : array_at(models, "usage")) {
-      const json::object& used = each.as_object();
-      usage += item_html(text_html(used, "model") + ": " + dollars_html(used, "total_cost"),
-                         std::to_string(used.at("requests").as_int64()) + " " + label_html("calls,") +
-                             std::to_string(used.at("total_tokens").as_int64()) + " " + label_html("tokens"));
-    }
+    for (const json::value& used : array_at(models, "usage")) usage += used_html(used.as_object(), "model");
+    for (const json::value& used : array_at(models, "usage_by_day"))
+      days.insert(0, used_html(used.as_object(), "date"));
     usage = list_html(usage, "You have made no calls.");
+    if (!days.empty())
+      usage += "<details><summary>By day (UTC)</summary>" + list_html(days, "") + "</details>\n";
     if (models.at("usage_is_partial").as_bool())
       usage += "<p>A server did not answer, so some calls may be missing.</p>\n";
     const std::string settings = "<details><summary>Your models</summary><p>" +

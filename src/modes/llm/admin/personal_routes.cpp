@@ -159,21 +159,22 @@ runtime::Task<Result<std::string>> counted_name_of(Metering& meter, std::string 
   co_return users.begin()->first + ":" + users.begin()->second;
 }
 
-runtime::Task<ControlReply> delete_own_amount(Metering& meter, ControlRequest request);
-
-runtime::Task<ControlReply> act_on_person(Metering& meter, PersonalHandler handler, ControlRequest request) {
-  // An amount that was set before a user had that name can still be deleted.
-  Result<std::string> user = request.argument;
-  if (handler != delete_own_amount || !meter.plane().store().find(kPersonalKeyKind, own_amount_id(*user))) {
-    auto naming = counted_name_of(meter, request.argument);
-    user = co_await std::move(naming);
-  }
-  if (!user) co_return failure_of(user.error());
-  request.argument = *user;
+runtime::Task<ControlReply> act_on_counted_name(Metering& meter, PersonalHandler handler,
+                                                ControlRequest request) {
+  const std::string user = request.argument;
   runtime::Task<ControlReply> handling = handler(meter, std::move(request));
   ControlReply reply = co_await std::move(handling);
-  if (reply.status == 200 && reply.text.empty()) reply.body["user"] = *user;
+  if (reply.status == 200 && reply.text.empty()) reply.body["user"] = user;
   co_return reply;
+}
+
+runtime::Task<ControlReply> act_on_person(Metering& meter, PersonalHandler handler, ControlRequest request) {
+  auto naming = counted_name_of(meter, request.argument);
+  const Result<std::string> user = co_await std::move(naming);
+  if (!user) co_return failure_of(user.error());
+  request.argument = *user;
+  auto acting = act_on_counted_name(meter, handler, std::move(request));
+  co_return co_await std::move(acting);
 }
 
 // By the claims that the user's keys go by, or else by those of their record.
@@ -305,6 +306,26 @@ runtime::Task<ControlReply> delete_own_amount(Metering& meter, ControlRequest re
                             "personal_budget.deleted");
 }
 
+// An amount that was set before a user had that name can still be deleted.
+runtime::Task<ControlReply> delete_amount_by_any_name(Metering& meter, ControlRequest request) {
+  if (meter.plane().store().find(kPersonalKeyKind, own_amount_id(request.argument)))
+    return act_on_counted_name(meter, delete_own_amount, std::move(request));
+  return act_on_person(meter, delete_own_amount, std::move(request));
+}
+
+// field: gets the name of each item.
+json::array list_usage(const std::map<std::string, Sums>& by_name, std::string_view field) {
+  json::array usage;
+  for (const auto& [name, sums] : by_name) {
+    if (sums.count(Sum::metered) == 0) continue;  // all were refused
+    json::object used;
+    used[field] = name;
+    sums.describe(used);
+    usage.emplace_back(std::move(used));
+  }
+  return usage;
+}
+
 }  // namespace
 
 json::value personal_key_name(const state::Rows& all, std::string_view id) {
@@ -328,17 +349,13 @@ runtime::Task<json::object> describe_spending(Metering& meter, const Caller& cal
   json::object query;
   (void)read_usage_query(request, meter.plane().now(), kDefaultUsageDays, query);  // it has nothing to refuse
   query["user_path"] = caller.user_path;
-  runtime::Task<UsageTotals> summing = sum_usage(meter.plane(), std::move(query), Strings(1, "model"));
+  const Strings columns{"day", "model"};
+  runtime::Task<UsageTotals> summing = sum_usage(meter.plane(), std::move(query), columns);
   const UsageTotals totals = co_await std::move(summing);
-  json::array usage;
-  for (const auto& group : totals.groups) {
-    if (group.second.count(Sum::metered) == 0) continue;  // all were refused
-    json::object used;
-    used["model"] = group.first.front();
-    group.second.describe(used);
-    usage.emplace_back(std::move(used));
-  }
-  shown["usage"] = std::move(usage);
+  std::map<std::string, Sums> by_model;
+  for (const auto& group : totals.groups) by_model[group.first.back()].add(group.second);
+  shown["usage"] = list_usage(by_model, "model");
+  shown["usage_by_day"] = list_usage(by_interval(totals, "daily"), "date");
   shown["usage_is_partial"] = !totals.missing_nodes.empty();
   co_return shown;
 }
@@ -363,7 +380,7 @@ void serve_personal(RouteTable& table, Metering& meter) {
   on_person("GET /v1/personal-spending/{id}", show_personal_spending);
   on_person("PUT /v1/personal-budgets/{id}", set_own_amount,
             {.max_body_bytes = 1 << 10, .audits_itself = true});
-  on_person("DELETE /v1/personal-budgets/{id}", delete_own_amount, {.audits_itself = true});
+  on("DELETE /v1/personal-budgets/{id}", delete_amount_by_any_name, {.audits_itself = true});
   on_person("GET /v1/personal-budgets/{id}", show_personal_budgets);
   on_person("POST /v1/personal-budgets/{id}/reset", reset_personal_budgets, {.audits_itself = true});
 }

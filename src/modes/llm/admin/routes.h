@@ -4,6 +4,7 @@
 
 #include "admin/api/routes.h"
 #include "modes/llm/usage/metering.h"
+#include "modes/llm/usage/totals.h"
 #include "modes/llm/usage/usage_queries.h"
 
 namespace kith::modes::llm {
@@ -37,6 +38,10 @@ const admin::LogKind& audit_log();                              // changes and r
 // Turns the period and the filters into a query (usage_queries.h). default_days: as of read_dated_query.
 FieldCheck read_usage_query(const ControlRequest& request, WallTime now, int64_t default_days,
                             json::object& query);
+
+// By the date, week, month or year, or by the time for "hourly". The groups' first column is the day, or the
+// hour for that interval.
+std::map<std::string, Sums> by_interval(const UsageTotals& totals, std::string_view interval);
 
 // Updates the price catalog, for an operator or on a schedule.
 // Checks the whole document, then writes the lists that differ, all or none. On the control loop. Returns a

@@ -50,22 +50,6 @@ std::string week_of(int64_t day) {
   return std::to_string(static_cast<int>(year)) + (week < 10 ? "-W0" : "-W") + std::to_string(week);
 }
 
-// The first column of the groups is the hour or the day.
-std::map<std::string, Sums> by_interval(const UsageTotals& totals, std::string_view interval) {
-  std::map<std::string, Sums> series;
-  for (const auto& [values, sums] : totals.groups) {
-    const int64_t number = number_of(values.front());
-    std::string label = date_of(number * kDayMs)
-                            .substr(0, interval == "yearly"    ? 4
-                                       : interval == "monthly" ? 7
-                                                               : 10);
-    if (interval == "weekly") label = week_of(number);
-    if (interval == "hourly") label = format_rfc3339(from_unix_ms(number * kHourMs));
-    series[label].add(sums);
-  }
-  return series;
-}
-
 runtime::Task<ControlReply> usage_summary(Metering& metering, ControlRequest request) {
   json::object query;
   if (auto error = read_sums_query(metering, request, query)) co_return error->reply();
@@ -303,6 +287,21 @@ runtime::Task<ControlReply> recalculate_pricing(Metering& metering, ControlReque
 }
 
 }  // namespace
+
+std::map<std::string, Sums> by_interval(const UsageTotals& totals, std::string_view interval) {
+  std::map<std::string, Sums> series;
+  for (const auto& [values, sums] : totals.groups) {
+    const int64_t number = number_of(values.front());
+    std::string label = date_of(number * kDayMs)
+                            .substr(0, interval == "yearly"    ? 4
+                                       : interval == "monthly" ? 7
+                                                               : 10);
+    if (interval == "weekly") label = week_of(number);
+    if (interval == "hourly") label = format_rfc3339(from_unix_ms(number * kHourMs));
+    series[label].add(sums);
+  }
+  return series;
+}
 
 void serve_usage(RouteTable& table, Metering& metering) {
   using Handler = runtime::Task<ControlReply> (*)(Metering&, ControlRequest);
