@@ -15,8 +15,11 @@ inline constexpr std::string_view kOwnUserClaim = "kith.own";
 // The value of that claim for a user who has brought the `sub` of another provider along.
 inline constexpr std::string_view kForeignSubject = "foreign";
 inline bool is_own_user(const Identity& identity) { return identity.claims.contains(kOwnUserClaim); }
-// Applications know such a user by the subject as it is, so no issuer may be put before it.
-bool has_foreign_subject(const Identity& identity);
+
+inline constexpr size_t kMaxIssuedSubjectBytes = 255;  // OpenID Connect Core section 2
+// The `sub` of Kith's tokens for any user, unless a client maps it: ISSUER|SUBJECT, or its hash if that is
+// too long. A foreign subject stays as it is, since applications know the user by it.
+std::string issued_subject(const Identity& identity);
 
 // The form in which names and addresses are compared: without case, and without differences that do not show.
 std::string look_of_name(std::string_view name);

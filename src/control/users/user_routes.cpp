@@ -139,10 +139,7 @@ runtime::Task<admin::ControlReply> UserAdmin::show(admin::ControlRequest request
     const json::object fields = profile->fields();
     for (const char* name : {"given_name", "family_name", "claims", "former_usernames"})
       body[name] = fields.at(name);
-    // What a client gets that does not map `sub` itself. One that is too long for OpenID Connect is hashed.
-    const std::string sub =
-        (profile->has_foreign_subject ? "" : profile->to_identity().issuer + "|") + profile->subject;
-    if (sub.size() <= 255) body["oidc_sub"] = sub;
+    body["oidc_sub"] = identity::issued_subject(profile->to_identity());
   }
   add_factors(user, body);
   add_role(user, body);

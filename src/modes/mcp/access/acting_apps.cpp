@@ -36,9 +36,8 @@ gateway::IssuedToken as_issued_token(gateway::ActingUser acting, const std::stri
   identity::Identity& user = acting.identities.front();
   gateway::IssuedToken issued;
   issued.claims["iss"] = own_issuer.empty() ? user.issuer : own_issuer;
-  issued.claims["sub"] = own_issuer.empty()                    ? identity::provider_subject(user)
-                         : identity::has_foreign_subject(user) ? user.subject
-                                                               : user.issuer + "|" + user.subject;
+  issued.claims["sub"] =
+      own_issuer.empty() ? identity::provider_subject(user) : identity::issued_subject(user);
   issued.claims["client_id"] = "app:" + acting.token.app;
   issued.user_claims = claims_of_acting_user(user);
   issued.user_id = user.subject;

@@ -15,7 +15,6 @@ namespace {
 
 constexpr size_t kMaxClaimsBytes = 48 << 10;  // a grant is at most 64 KiB
 constexpr size_t kMaxUserBytes = 56 << 10;    // with the identities; an approval may have to fit a cache
-constexpr size_t kMaxSubjectBytes = 255;      // OpenID Connect Core section 2
 
 // What a provider's ID token says of itself must not pass for a claim of our access token.
 constexpr std::string_view kClaimsOfTokens[] = {
@@ -159,14 +158,10 @@ const identity::Identity* find_identity(const Client& client, const gateway::Ide
 std::string subject_of(const Client& client, const gateway::Identities& identities,
                        const identity::Identity& who) {
   const auto mapping = client.config.claims.find("sub");
-  if (mapping == client.config.claims.end()) {
-    if (identity::has_foreign_subject(who)) return who.subject;
-    const std::string composite = who.issuer + "|" + who.subject;
-    return composite.size() <= kMaxSubjectBytes ? composite : base64url(crypto::sha256(as_bytes(composite)));
-  }
+  if (mapping == client.config.claims.end()) return identity::issued_subject(who);
   const std::optional<std::string> subject =
       gateway::render_user_name(mapping->second, gateway::Claims(identities));
-  return subject && subject->size() <= kMaxSubjectBytes ? *subject : "";
+  return subject && subject->size() <= identity::kMaxIssuedSubjectBytes ? *subject : "";
 }
 
 Result<void> renew_user(const Provider& provider, const Client& client, const gateway::Identities& identities,

@@ -178,8 +178,7 @@ Result<gateway::ToolCall> tool_call_of(const ExplainQuestion& options, const htt
       if (!claim.list && !claim.values.empty()) call.claims.emplace(name, claim.values.front());
     }
     call.claims.emplace("sub", who.subject);
-    if (!has_given_subject && !who.issuer.empty())
-      call.own_subject = identity::has_foreign_subject(who) ? who.subject : who.issuer + "|" + who.subject;
+    if (!has_given_subject && !who.issuer.empty()) call.own_subject = identity::issued_subject(who);
   }
   if (!call.scopes.empty()) call.claims.emplace("sub", "somebody");
   return call;
