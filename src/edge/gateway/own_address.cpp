@@ -69,20 +69,14 @@ void check_sessions_beside_url(const Checks& checks) {
       "made it: use the type cluster or redis");
 }
 
+bool has_any_host(const AppConfig& app) {
+  return std::ranges::any_of(app.route_patterns, [](const auto& one) { return one.starts_with('/'); });
+}
+
 bool returns_only_to(const identity::ConnectorSettings& connector, const std::string& host) {
   const std::vector<std::string> urls = connector.return_urls().second;
   return !urls.empty() &&
          std::ranges::all_of(urls, [&host](const auto& url) { return host_of_url(url) == host; });
-}
-
-// "" if there is none.
-std::string provider_that_returns_to(const GatewayConfig& gateway, const AppConfig& app,
-                                     const std::string& host) {
-  for (const PolicyConfig& policy : app.policies)
-    for (const std::string& name : policy.idps)
-      for (const identity::ConnectorSettings* one : identity::providers_of(gateway.connectors, name))
-        if (one != nullptr && returns_only_to(*one, host)) return one->name;
-  return "";
 }
 
 void check_app_beside_url(const Checks& checks, size_t index, const std::string& host) {
@@ -94,15 +88,8 @@ void check_app_beside_url(const Checks& checks, size_t index, const std::string&
     checks.reader.slip_at(path, "is at " + host +
                                     ", the host of url, where its scripts can use the account page as their "
                                     "user: give the app another host");
-  const bool has_any_host =
-      std::ranges::any_of(app.route_patterns, [](const auto& one) { return one.starts_with('/'); });
-  if (!has_any_host || cookie_domain_covers(gateway.session.cookie, host) ||
-      checks.reader.failed("connectors"))
-    return;
-  if (const std::string provider = provider_that_returns_to(gateway, app, host); !provider.empty())
-    checks.reader.slip_at(
-        path, "has a route without a host, and a login with " + provider + " reaches only " + host +
-                  " and the hosts that routes name: name the app's hosts, or set session.cookie.domain");
+  warn_of_route_without_host(checks, path, app,
+                             [&host](const auto& one) { return returns_only_to(one, host); });
 }
 
 void check_addresses_of_connector(const Checks& checks, const std::string& path,
@@ -124,9 +111,6 @@ bool may_serve_within_cookie_domain(const GatewayConfig& gateway) {
     const std::vector<std::string> urls = connector->return_urls().second;
     for (const std::string& url : urls) hosts.insert(host_of_url(url));
   }
-  const auto has_any_host = [](const AppConfig& app) {
-    return std::ranges::any_of(app.route_patterns, [](const auto& one) { return one.starts_with('/'); });
-  };
   const auto is_within = [&](const std::string& host) {
     return cookie_domain_covers(gateway.session.cookie, host);
   };
@@ -206,6 +190,23 @@ void warn_of_other_origin(const Checks& checks, const std::string& path, std::sp
   if (other.empty()) return;
   checks.reader.slip_at(path, "is at " + other + ", but url is " + own +
                                   ": correct one of them, or remove this key so that it follows url");
+}
+
+void warn_of_route_without_host(const Checks& checks, const std::string& path, const AppConfig& app,
+                                const std::function<bool(const identity::ConnectorSettings&)>& is_at_url) {
+  const GatewayConfig& gateway = checks.gateway;
+  const std::string host = host_of_url(gateway.url);
+  if (host.empty() || !has_any_host(app) || cookie_domain_covers(gateway.session.cookie, host) ||
+      checks.reader.failed("connectors"))
+    return;
+  for (const PolicyConfig& policy : app.policies)
+    for (const std::string& name : policy.idps)
+      for (const identity::ConnectorSettings* one : identity::providers_of(gateway.connectors, name))
+        if (one != nullptr && is_at_url(*one))
+          return checks.reader.slip_at(
+              path,
+              "has a route without a host, and a login with " + one->name + " reaches only " + host +
+                  " and the hosts that routes name: name the app's hosts, or set session.cookie.domain");
 }
 
 void check_own_address(const Checks& checks) {

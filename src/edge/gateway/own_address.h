@@ -2,6 +2,7 @@
 // the warnings of what does not fit it.
 #pragma once
 
+#include <functional>
 #include <set>
 #include <span>
 #include <string>
@@ -27,6 +28,10 @@ std::string origin_of_block(config::Node& block, const std::string& url);
 
 // At `path`, if one of these addresses has the host of `url` and none has its scheme and port too.
 void warn_of_other_origin(const Checks& checks, const std::string& path, std::span<const std::string> urls);
+// A login at `url` is handed over only to a host that a route names. Warns at `path` if the app has a route
+// without a host, and a provider whose login is at `url`.
+void warn_of_route_without_host(const Checks& checks, const std::string& path, const AppConfig& app,
+                                const std::function<bool(const identity::ConnectorSettings&)>& is_at_url);
 // Checks `url` and session.cookie.domain against the hosts of the configuration.
 void check_own_address(const Checks& checks);
 

@@ -5,35 +5,12 @@
 #include <algorithm>
 
 #include "config/level_rules.h"
-#include "gateway/login/return_target.h"
 #include "gateway/own_address.h"
 #include "gateway/short_apps.h"
 #include "gateway/tokens/keys.h"
 #include "modes/forward_auth/config.h"
 
 namespace kith::modes::forward_auth {
-
-namespace {
-
-// A login at `url` is handed over only to a host that a route names. At any other, the proxy would be asked
-// for the form itself. check_own_address() warns of the same for providers that send the browser back.
-void check_forms_beside_url(const gateway::Checks& checks, const std::string& path,
-                            const gateway::AppConfig& app) {
-  const gateway::GatewayConfig& site = checks.gateway;
-  if (site.url.empty() || checks.reader.failed("connectors") ||
-      gateway::cookie_domain_covers(site.session.cookie, gateway::host_of_url(site.url)))
-    return;
-  for (const gateway::PolicyConfig& policy : app.policies)
-    for (const std::string& name : policy.idps)
-      for (const identity::ConnectorSettings* one : identity::providers_of(site.connectors, name))
-        if (one != nullptr && one->has_logins() && one->return_urls().first.empty())
-          return checks.reader.slip_at(
-              path,
-              "has a route without a host, and a login at url reaches only the hosts that routes name: name "
-              "the app's hosts, or set session.cookie.domain");
-}
-
-}  // namespace
 
 gateway::ModeType mode_type() {
   auto paths = gateway::path_keys();
@@ -71,8 +48,11 @@ void ForwardAuthConfig::check(const gateway::Checks& checks, const std::string& 
                            "forward auth needs the address of the proxy that asks in http.trustedProxies");
   gateway::check_acts_as_user(checks, path, app);
   checks.reader.note_change(config::change_by("start_loop_refusal", path));
+  // A form is at `url` too, since at the app's own host the proxy would be asked for it.
+  gateway::warn_of_route_without_host(checks, path, app, [](const identity::ConnectorSettings& one) {
+    return one.has_logins() && one.return_urls().first.empty();
+  });
   auto fits_every_host = [](const std::string& pattern) { return pattern.starts_with('/'); };
-  if (std::ranges::any_of(app.route_patterns, fits_every_host)) check_forms_beside_url(checks, path, app);
   const bool others_name_hosts =
       std::ranges::any_of(checks.gateway.apps, [&](const gateway::AppConfig& other) {
         return &other != &app && is_forward_auth(other) &&
