@@ -136,23 +136,13 @@ runtime::Task<admin::ControlReply> read_access(const AccessParts& parts, bool is
 admin::ControlReply describe_resources(const Result<AccessRules>& rules, const std::string& team,
                                        const PeopleSources& sources) {
   if (!rules) return admin::failure_of(rules.error());
-  std::map<std::pair<std::string, std::string>, std::set<std::string>> used;
-  if (!team.empty()) {
-    AccessQuestion question;
-    question.team = team;
-    Result<std::unique_ptr<AccessTable>> table = AccessTable::open(sources, *rules, question);
-    if (!table) return admin::failure_of(table.error());
-    while (!(*table)->is_done())
-      (*table)->read_person([&used](const AccessRow& row) {
-        const auto& [who, connector, subject, user, email, kind, name, part, outcome, note] = row;
-        used[{std::string(kind), std::string(name)}].emplace(part);
-      });
-  }
+  Result<PartsInUse> used = team.empty() ? PartsInUse() : parts_used_by_team(sources, *rules, team);
+  if (!used) return admin::failure_of(used.error());
   admin::ControlReply reply;
   json::array& listed = reply.body["resources"].emplace_array();
   for (const gateway::review::Resource& one : all_resources(*rules)) {
     const std::string kind(name_of(one.kind));
-    const std::set<std::string>& parts = team.empty() ? one.parts : used[{kind, one.name}];
+    const std::set<std::string>& parts = team.empty() ? one.parts : (*used)[{kind, one.name}];
     if (!parts.empty())
       listed.push_back(json::object{
           {"kind", kind}, {"name", one.name}, {"parts", json::array(parts.begin(), parts.end())}});

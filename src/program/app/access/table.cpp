@@ -91,15 +91,8 @@ std::set<std::string> names_in_sight(const PeopleSources& sources, const AccessR
       if (question.kind.empty() || question.kind == name_of(one.kind)) names.insert(one.name);
     return names;
   }
-  AccessQuestion wider;
-  wider.kind = question.kind;
-  wider.team = question.team;
-  const Result<std::unique_ptr<AccessTable>> table = AccessTable::open(sources, rules, wider);
-  while (table && !(*table)->is_done())
-    (*table)->read_person([&names](const AccessRow& row) {
-      const auto& [who, connector, subject, user, email, kind, name, part, outcome, note] = row;
-      if (!name.empty()) names.emplace(name);
-    });
+  if (const Result<PartsInUse> used = parts_used_by_team(sources, rules, question.team, question.kind))
+    for (const auto& one : *used) names.insert(one.first.second);
   return names;
 }
 
@@ -175,6 +168,21 @@ const std::string& AccessTable::read_person(const std::function<void(const Acces
     }
   }
   return person.position;
+}
+
+Result<PartsInUse> parts_used_by_team(const PeopleSources& sources, const AccessRules& rules,
+                                      const std::string& team, const std::string& only_kind) {
+  AccessQuestion question;
+  question.kind = only_kind;
+  question.team = team;
+  KITH_TRY(const std::unique_ptr<AccessTable> table, AccessTable::open(sources, rules, question));
+  PartsInUse used;
+  while (!table->is_done())
+    table->read_person([&used](const AccessRow& row) {
+      const auto& [who, connector, subject, user, email, kind, name, part, outcome, note] = row;
+      if (!name.empty()) used[{std::string(kind), std::string(name)}].emplace(part);
+    });
+  return used;
 }
 
 }  // namespace kith::app

@@ -2,6 +2,9 @@
 // they are not denied. It is computed as it is read, and never stored. For a pool, one thread at a time.
 #pragma once
 
+#include <map>
+#include <set>
+
 #include "app/access/columns.h"
 
 namespace kith::app {
@@ -40,5 +43,10 @@ class AccessTable {
   std::vector<Column> columns_;
   size_t next_ = 0;
 };
+
+// What some member of the team may use: the parts, by kind and name. Fails as AccessTable::open().
+using PartsInUse = std::map<std::pair<std::string, std::string>, std::set<std::string>>;
+Result<PartsInUse> parts_used_by_team(const PeopleSources& sources, const AccessRules& rules,
+                                      const std::string& team, const std::string& only_kind = "");
 
 }  // namespace kith::app
