@@ -199,6 +199,7 @@ class AtOneNode(ActingTest):
         dev, contractor = (self.token_of(self.person(group), "wide") for group in ("dev", "contractors"))
         self.assertEqual((is_allowed(dev), is_allowed(contractor)), (True, False))
         self.assertTrue(is_allowed(dev, **{"X-Route": f"{dev}, inside"}))
+        self.assertTrue(is_allowed(dev, **{"X-Route": dev, "x-route": dev}))  # one header, twice
         for hiding in (dev, "ut_kith_"):
             self.assertFalse(is_allowed(dev, **{"X-Route": f"{hiding}, outside"}))
 

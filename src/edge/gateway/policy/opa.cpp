@@ -23,9 +23,9 @@ constexpr std::string_view kResultPath = "/v1/data/orchestrator/result";
 constexpr size_t kMinSealedAppToken = 64;  // a shorter word that has the prefix is somebody's own text
 
 // An OPA server may log its input. The rest of the header stays, or a client could hide what a proxy adds.
-void erase_app_tokens(json::string& text) {
+void erase_app_tokens(json::string& text, size_t from) {
   const auto is_base64url = [](char c) { return is_letter_or_digit(c) || c == '-' || c == '_'; };
-  for (size_t at = 0; (at = text.find(kAppTokenPrefix, at)) != json::string::npos;) {
+  for (size_t at = from; (at = text.find(kAppTokenPrefix, at)) != json::string::npos;) {
     at += kAppTokenPrefix.size();
     const char* const first = text.data() + at;
     const auto size = static_cast<size_t>(std::find_if_not(first, text.cend(), is_base64url) - first);
@@ -127,9 +127,10 @@ json::object opa_http_input(const RequestContext& context) {
     if (header.is("Cookie")) continue;
     const auto [place, is_first] = headers.emplace(canonical_header_name(header.name), json::string());
     json::string& joined = place->value().get_string().append(is_first ? "" : ", ");
+    const size_t start = joined.size();
     joined.append(is_all_ascii(header.value) ? header.value
                                              : std::string_view(config::as_utf8(header.value)));
-    erase_app_tokens(joined);
+    erase_app_tokens(joined, start);
   }
   json::object input(4);
   input["method"] = request.method;
