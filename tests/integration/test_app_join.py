@@ -175,6 +175,7 @@ class Journeys(Growing):
             done = self.run_kith("reload", "-c", file)
             self.assertEqual((done.returncode, statuses()), (status, between))
             self.assertIn(f"To change all nodes, run `kith config apply {file} -c {file}`", done.stderr)
+            self.assertNotIn("nothing has changed", done.stdout if status else "")
             return self.run_kith("config", "apply", file, "-c", file)
 
         self.assertEqual(self.run_kith("reload", "-c", file).stderr, "")
@@ -185,6 +186,7 @@ class Journeys(Growing):
         self.assert_all_is_well(nodes)
         done = run_what_a_reload_advises(nobody, "allow: everyone", 1, [403] * 3)
         self.assertEqual((done.returncode, statuses()), (0, [200] * 3), done.stderr)
+        self.assertNotIn("has edits", done.stderr)
         self.assert_all_is_well(nodes)
         self.assertIn("disabled", self.kith("third", "users", "list"))
 
@@ -369,6 +371,71 @@ class Journeys(Growing):
         self.assertFalse((third / "notes.txt").exists())
 
 
+class StaleFiles(Growing):
+    def begin(self, level="0.5"):
+        """Two nodes, and a revision that only the file of the first has."""
+        self.init("--url", ORIGIN, "--provider", "own", "--app", "wiki.localhost=http://127.0.0.1:3000")
+        self.edit("first", '"0.5"', f'"{level}"')
+        self.start("first")
+        self.join("second", self.token())
+        self.start("second")
+        self.wait_for_members("first", 2)
+        self.edit("first", ":3000", ":3001")
+        self.assertEqual(self.apply("first").returncode, 0)
+
+    def edit(self, node, before, after):
+        text = self.file(node).read_text()
+        self.assertIn(before, text)
+        self.file(node).write_text(text.replace(before, after))
+
+    def apply(self, node, *words):
+        return self.run_kith("config", "apply", self.file(node), "-c", self.file(node), *words)
+
+    def test_a_nodes_file_does_not_undo_a_revision_unless_told_to(self):
+        self.begin()
+        self.edit("second", "wiki.localhost", "docs.localhost")
+        advice = f"`kith config get -c {self.file('second')} > new.yaml`, edit that"
+        for done in (self.run_kith("reload", "-c", self.file("second")), self.apply("second")):
+            self.assertEqual((done.returncode, done.stdout), (1, ""))
+            self.assertIn(advice, done.stderr)
+        done = self.apply("second", "--dry-run")
+        self.assertEqual((done.returncode, "older than version 1" in done.stderr), (0, True))
+        self.kith("second", "restart")
+        self.assertIn("add --base 1", self.apply("second").stderr)
+        self.assertIn(":3001", self.kith("second", "config", "get"))
+
+        self.assertIn("version 2 is current", self.apply("second", "--base", 1).stdout)
+        self.assertIn("older than version 2", self.apply("first").stderr)
+        self.file("first").write_text(self.file("second").read_text())
+        self.assertIn("version 2 stays current", self.apply("first").stdout)
+        self.edit("first", ":3000", ":3002")
+        self.assertIn("version 3 is current", self.apply("first").stdout)
+
+    def test_below_level_0_5_it_is_applied_with_a_warning(self):
+        self.begin("0.4")
+        done = self.apply("second")
+        self.assertIn("version 2 is current", done.stdout)
+        self.assertRegex(done.stderr, "warning: .* is older than version 1")
+
+    def test_a_newcomer_gets_the_current_revision_and_can_change_it(self):
+        self.begin()
+        self.join("third", self.token())
+        self.assertEqual(self.file("third").read_text(), self.file("first").read_text())
+        script = 'function mark(api, request)\n  return {["X-Mark"] = "one"}\nend\n'
+        self.run_.path("mark.lua", script)
+        text = self.kith("first", "config", "get")
+        hook = "headers: [{ createHeaderSE: { funcName: mark, file: mark.lua } }]"
+        text = re.sub(r"(?m)^( +)upstream: .*", rf"\g<0>\n\1{hook}", text)
+        self.kith("first", "config", "apply", self.run_.path("new.yaml", text))
+        self.join("fourth", self.token(node="second"))
+        self.assertEqual((self.run_.dir / "fourth/mark.lua").read_text(), script)
+        self.start("fourth")
+        self.wait_for_members("fourth", 3)
+        self.assertIn("no differences", self.apply("fourth", "--dry-run").stdout)
+        self.edit("fourth", ":3001", ":3002")
+        self.assertIn("version 3 is current", self.apply("fourth").stdout)
+
+
 class Size(Growing):
     def test_the_cluster_misses_a_node_that_has_joined_until_it_is_forgotten(self):
         self.init()
@@ -377,7 +444,7 @@ class Size(Growing):
         name = json.loads(self.kith("third", "members", "-o", "json"))["node"]
         record = self.run_.dir / "first/data/kith.db.state/size"
         wait_until(lambda: json.loads(record.read_text())["count"] == 3, 30, record.read_text)
-        self.assertEqual(self.kith("third", "stop"), "left\n")
+        self.assertEqual(self.kith("third", "stop"), "stopped\n")
         self.kith("first", "restart")
         for node in ("first", "second"):
             wait_until(lambda: "2 of the 3" in str(self.warnings(node)), 90, lambda: str(self.warnings(node)), 0.2)

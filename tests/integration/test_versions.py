@@ -142,7 +142,7 @@ class Applying(VersionsTest):
         done = self.apply(
             self.file("workers", lambda config: config.update(workers=7, node={"zone": "z"})), "--dry-run"
         )
-        self.assertIn("these stay as each node's file has them: workers, node.zone", done.stderr)
+        self.assertIn("these stay as each node's file has them: workers, node.zone\nTo change them, edit", done.stderr)
         done = self.apply(self.file("cut", lambda config: config.pop("apps")), "--dry-run")
         self.assertIn("it has no apps", done.stderr)
         self.assert_unchanged()

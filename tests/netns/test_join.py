@@ -24,6 +24,28 @@ class SecondMachine(ProcessTest):
         self.addCleanup(node.kill)
         wait_until(lambda: self.kith(host, "health", "-c", file).returncode == 0, 60, self.run_.tails, 0.1)
 
+    def test_addresses_for_one_machine_are_named_before_they_are_copied(self):
+        self.lan = self.enterContext(Lan(["a", "b"]))
+        site = ("--url", "http://localhost:8080", "--provider", "own", "--app", "wiki.localhost=http://127.0.0.1:3000")
+        self.assertEqual(self.kith("a", "init", "a", *site).returncode, 0)
+        self.start("a")
+
+        def join(*words):
+            token = self.kith("a", "join-token", "--address", self.lan.address("a"), "-c", "a/kith.yaml")
+            return token.stderr, self.kith("b", "join", "b", "--no-start", *words, typed=token.stdout).stdout
+
+        told, joined = join()
+        self.assertIn("ports 9450 and 9451", told)
+        self.assertRegex(told, r"(?s)http.address: 127.0.0.1:8080.*trustedProxies.*upstream: http://127.0.0.1:3000")
+        self.assertIn('set http.address to ":8080" in b/kith.yaml, and run `kith restart -c b/kith.yaml`', joined)
+        file = self.run_.dir / "a/kith.yaml"
+        text = file.read_text().replace("127.0.0.1:8080", ":8080")
+        file.write_text(text.replace("127.0.0.1:3000", self.lan.address("a") + ":3000"))
+        self.assertEqual(self.kith("a", "restart", "-c", "a/kith.yaml").returncode, 0)
+        told, joined = join("--force")
+        self.assertNotIn("warning", told)
+        self.assertIn(":8080 on this machine. Add it to your load balancer", joined)
+
     def test_it_gets_a_free_name_and_hears_of_the_bridge(self):
         self.lan = self.enterContext(Lan(["a", "b"]))
         done = self.kith("a", "init", "a", "--url", "http://localhost:8080", "--stdio", "time=cat")

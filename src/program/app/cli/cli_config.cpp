@@ -1,11 +1,18 @@
 // `kith config apply`, `history`, `get`, `diff` and `rollback` (docs/guides/cluster-configuration.md).
+#include <boost/json/serialize.hpp>
 #include <filesystem>
 
 #include "app/cli/cli_node.h"
 #include "app/cli/cli_table.h"
+#include "app/cli/config_folder.h"
+#include "app/cli/current_version.h"
+#include "app/cli/other_version.h"
+#include "app/configuration/cluster_file.h"
+#include "app/configuration/compatibility.h"
 #include "app/configuration/file_limits.h"
 #include "app/configuration/includes.h"
 #include "app/versions/base_line.h"
+#include "config/level_rules.h"
 #include "config/typing.h"
 #include "http/message.h"
 
@@ -13,6 +20,13 @@ namespace kith::app {
 namespace {
 
 constexpr size_t kMaxAppliedBytes = kConfigurationLimits.max_bytes;
+constexpr const char* kApplyRoute = "/v1/configuration/apply";
+// A script for an earlier release may apply a node's file, whatever has been applied since. No such release
+// has grown clusters, so an upgrade has nothing to report of this rule.
+constexpr config::LevelRule kStaleNodeFiles{
+    "stale_node_files_refused", Release::v0_5, RuleScope::from_its_level,
+    "kith config apply refuses a grown cluster's file that is older than the current version",
+    "edit what kith config get prints, or add --base N"};
 
 // The text and the documents that it names. Whether it is valid only the nodes can say, which have the
 // secrets.
@@ -60,10 +74,18 @@ std::string differences_text(const json::object& body) {
   return out.empty() ? "no differences\n" : out;
 }
 
+void note_base(Shell& shell, const std::string& file, const std::string& text) {
+  if (text.empty()) return;
+  if (const Result<void> written = shell.files.write(base_file_of(file), text, 0644); !written)
+    shell.err << "warning: " << written.error().message() << ". The next apply of " << file
+              << " may need --base\n";
+}
+
 }  // namespace
 
 int NodeCommands::change_config(const std::string& path, json::object change, bool is_dry_run,
-                                const std::function<std::string(std::string_view)>& with_places) {
+                                const std::function<std::string(std::string_view)>& with_places,
+                                uint64_t* current) {
   const VersionOptions& wanted = options_.versions;
   change["dry_run"] = is_dry_run;
   change["comment"] = config::as_utf8(wanted.comment);
@@ -74,10 +96,12 @@ int NodeCommands::change_config(const std::string& path, json::object change, bo
   const json::object& body = answer->body;
   if (answer->status / 100 != 2) {
     const std::string error(find_string(body, "error"));
-    shell_.err << "kith: " << prefixed_lines("", with_places ? with_places(error) : error);
+    const std::string note = other_version_note(shell_, socket().value_or(""));
+    shell_.err << "kith: " << prefixed_lines("", (with_places ? with_places(error) : error) + note);
     return kFailed;
   }
   const bool is_applied = is_true(body, "applied");
+  if (current != nullptr && !is_dry_run) *current = find_uint(body, "version").value_or(0);
   // Scripts that look for drift compare what is printed for a file without differences.
   const std::string access =
       array_at(body, "differences").empty() ? "" : access_changes_text(object_at(body, "access"));
@@ -90,11 +114,49 @@ int NodeCommands::change_config(const std::string& path, json::object change, bo
   for (const json::value& warning : array_at(body, "warnings"))
     if (warning.is_string()) shell_.err << prefixed_lines("warning: ", warning.get_string());
   if (const std::string ignored = joined(texts_at(body, "ignored", 120)); !ignored.empty())
-    shell_.err << "warning: these stay as each node's file has them: " << ignored << '\n';
+    shell_.err << "warning: these stay as each node's file has them: " << ignored
+               << "\nTo change them, edit the file of each node, and run `kith restart` there.\n";
   const json::object& failures = object_at(body, "failures");
   for (const auto& failure : failures)
     shell_.err << prefixed_lines(printable(failure.key(), 120) + ": ", find_string(failures, failure.key()));
   return is_applied ? confirmed(body) : kDone;
+}
+
+json::object NodeCommands::find_history() const {
+  const Result<ControlAnswer> answer =
+      shell_.ask_node(socket().value_or(""), "GET", "/v1/configuration", 30s);
+  return answer && answer->status == 200 ? answer->body : json::object();
+}
+
+bool NodeCommands::check_base(const std::string& file, json::object& change, bool is_dry_run) {
+  if (options_.versions.base >= 0 || base_named_in(find_string(change, "text"))) return true;
+  const std::optional<json::object> history = ask("GET", "/v1/configuration");
+  const std::optional<json::object> status = history ? ask("GET", "/v1/status") : std::nullopt;
+  if (!status) return false;
+  const auto level = level_named(find_string(object_at(*status, "compatibility"), "level"));
+  const bool refuses = !is_dry_run && level && config::holds(kStaleNodeFiles, *level);
+  const uint64_t current = find_uint(*history, "current").value_or(0);
+  if (refuses) change["base"] = current;
+  if (!is_behind_history(file, *history, shell_.files)) return true;
+
+  // A tool that gives every node the same file may apply it at each.
+  json::object trial = change;
+  trial["dry_run"] = true;
+  const auto tried = send("POST", kApplyRoute, json::serialize(trial),
+                          std::chrono::seconds(options_.versions.timeout_seconds));
+  if (!tried) return false;
+  if (tried->status == 200 && array_at(tried->body, "differences").empty()) return true;
+  const std::string option =
+      options_.socket.empty()
+          ? config_option(choose_config(source_, shell_.around).value_or(file), shell_.around)
+          : " --socket " + shell_word(options_.socket);
+  shell_.err << (refuses ? "kith: nothing has changed: " : "warning: ") << file << " is older than version "
+             << current << ", so it may undo what was applied from elsewhere.\nRun `"
+             << commands_to_edit_version(option) << "`.\n";
+  if (refuses)
+    shell_.err << "To apply this file all the same, see what `kith config diff " << shell_word(file) << option
+               << "` lists, and add --base " << current << ".\n";
+  return !refuses;
 }
 
 int NodeCommands::apply_config(const std::string& file, bool is_dry_run) {
@@ -122,8 +184,14 @@ int NodeCommands::apply_config(const std::string& file, bool is_dry_run) {
   const auto with_places = [&](std::string_view errors) {
     return has_includes ? includes.with_places(errors, document.root) : std::string(errors);
   };
-  return change_config("/v1/configuration/apply", make_version(shell_, file, *text, around), is_dry_run,
-                       with_places);
+  json::object change = make_version(shell_, file, *text, around);
+  const std::string cluster_file = cluster_file_of(file);
+  const bool is_of_a_node = !cluster_file.empty() && shell_.files.exists(cluster_file);
+  if (is_of_a_node && !check_base(file, change, is_dry_run)) return kFailed;
+  uint64_t current = 0;
+  const int status = change_config(kApplyRoute, std::move(change), is_dry_run, with_places, &current);
+  if (is_of_a_node && current > 0) note_base(shell_, file, base_file_text(find_history(), current));
+  return status;
 }
 
 int NodeCommands::roll_back_config() {

@@ -8,6 +8,7 @@
 
 #include "app/cli/cli_start.h"
 #include "app/cli/config_folder.h"
+#include "app/cli/current_version.h"
 #include "app/cli/local_config.h"
 #include "app/configuration/cluster_file.h"
 #include "app/join/cluster_keys.h"
@@ -44,17 +45,6 @@ void collect_loopback_origins(const config::Node& node, std::set<std::string>& o
     origins.insert(url->origin());
   for (const config::Node& child : node.items) collect_loopback_origins(child, origins);
   for (const config::Entry& entry : node.entries) collect_loopback_origins(entry.value, origins);
-}
-
-// Of the apps' servers, those that each machine has to run itself.
-std::set<std::string> loopback_upstreams(const Config& config) {
-  std::set<std::string> origins;
-  config::Problems ignored;
-  config::Node root = config::parse_yaml(config.text.reveal_text(), "", ignored).root;
-  for (config::Node& app : config::items_at(root, "apps"))
-    if (const config::Node* upstream = config::node_at(app, "upstream"))
-      collect_loopback_origins(*upstream, origins);
-  return origins;
 }
 
 class Joining {
@@ -169,6 +159,7 @@ class Joining {
   Result<void> write_files(const Redeemed& redeemed) {
     const std::string own = cluster_file_of(source_.config);
     KITH_TRY_VOID(set_aside(own));
+    KITH_TRY_VOID(set_aside(base_file_of(source_.config)));
     for (const std::string& folder : redeemed.welcome.folders) KITH_TRY_VOID(make_folder(path_of(folder)));
     for (const auto& [name, file] : redeemed.welcome.files) KITH_TRY_VOID(write_file(name, file));
     // The files are now those of the other node, and its cluster file becomes this one's.
@@ -230,7 +221,7 @@ class Joining {
 
   // The bridge's file is not copied: it names commands, and belongs to another user than the node.
   void print_local_servers(const Config& config) const {
-    const std::set<std::string> origins = loopback_upstreams(config);
+    const std::set<std::string> origins = loopback_upstreams(config.text.reveal_text());
     if (origins.empty()) return;
     shell_.out << "\nApps use these servers on loopback, so they must run on this machine too:\n";
     for (const std::string& origin : origins) shell_.out << "  " << printable(origin) << '\n';
@@ -242,9 +233,18 @@ class Joining {
   }
 
   void print_address(const Config& config, const Redeemed& redeemed) const {
-    shell_.out << "It serves at " << host_port_text({config.gateway.http.host, config.gateway.http.port})
-               << (redeemed.is_same_machine ? "." : " on this machine.")
-               << " Add it to your load balancer or to DNS.\n";
+    const http::HttpConfig& http = config.gateway.http;
+    shell_.out << "It serves at " << host_port_text({http.host, http.port});
+    if (!gateway::is_loopback_host(http.host)) {
+      shell_.out << (redeemed.is_same_machine ? "." : " on this machine.")
+                 << " Add it to your load balancer or to DNS.\n";
+      return;
+    }
+    shell_.out
+        << ", which only this machine reaches.\nFor a load balancer on another machine, set http.address "
+        << "to \":" << http.port << "\" in "
+        << (redeemed.is_same_machine ? cluster_file_of(source_.config) : source_.config)
+        << ", and run `kith restart" << config_option(source_.config, shell_.around) << "`.\n";
   }
 
   Shell& shell_;
@@ -255,6 +255,16 @@ class Joining {
 };
 
 }  // namespace
+
+std::set<std::string> loopback_upstreams(std::string_view text) {
+  std::set<std::string> origins;
+  config::Problems ignored;
+  config::Node root = config::parse_yaml(text, "", ignored).root;
+  for (config::Node& app : config::items_at(root, "apps"))
+    if (const config::Node* upstream = config::node_at(app, "upstream"))
+      collect_loopback_origins(*upstream, origins);
+  return origins;
+}
 
 int join_cluster(Shell& shell, const JoinOptions& options, const SourceOptions& source) {
   if (!source.config.empty() && source.config != kLocalConfig) {

@@ -1,6 +1,8 @@
 // `kith join`: redeems a join token, writes the cluster's files, and starts this machine's node.
 #pragma once
 
+#include <set>
+
 #include <string>
 
 #include "app/cli/cli.h"
@@ -16,5 +18,8 @@ struct JoinOptions {
 
 // Deletes nothing: what is in the way is moved into a folder beside it. Returns the exit status.
 int join_cluster(Shell& shell, const JoinOptions& options, const SourceOptions& source);
+
+// Of the apps' servers in a configuration's text, those that each machine has to run itself.
+std::set<std::string> loopback_upstreams(std::string_view text);
 
 }  // namespace kith::app

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <sstream>
 
+#include "app/cli/cli_join.h"
 #include "app/cli/cli_node.h"
 #include "app/cli/cli_start.h"
 #include "app/cli/cli_table.h"
@@ -17,6 +18,8 @@
 #include "app/join/packing.h"
 #include "base/in_words.h"
 #include "base/text.h"
+#include "gateway/client_address.h"
+#include "gateway/stdio_bridge.h"
 #include "platform/interfaces.h"
 
 namespace kith::app {
@@ -112,18 +115,50 @@ int refuse_join_token(Shell& shell, const Error& error, int status = kFailed) {
   return status;
 }
 
+bool is_for_this_machine(const JoinToken& token) {
+  return gateway::is_loopback_host(token.addresses.front().host);
+}
+
 void explain_join_token(std::ostream& err, const JoinToken& token, Duration lifetime) {
   err << "\nThe token works once, within " << format_duration(lifetime)
       << ". It gives away this node's secrets, so keep it as safe as those.\n";
-  const Result<IpAddress> ip = IpAddress::parse(token.addresses.front().host);
-  if (ip && ip->is_loopback()) {
-    err << "Only this machine reaches " << ip->text()
+  const HostPort& first = token.addresses.front();
+  if (is_for_this_machine(token)) {
+    err << "Only this machine reaches " << first.host
         << ". Run `kith join FOLDER` here, and paste the token.\n";
     return;
   }
-  err << "Open the TCP ports " << token.addresses.front().port
-      << " and the next between the machines. Then run `kith join` on the new one, and paste the token.\n"
+  err << "Open the TCP ports " << first.port << " and " << first.port + 1
+      << " between the machines. Then run `kith join` on the new one, and paste the token.\n"
          "With the Debian package, that is `sudo kith join`.\n";
+}
+
+// Every new node copies them, so an edit now saves one on each machine. text: that of the new node's file.
+void warn_of_local_addresses(Shell& shell, const std::string& file, const Config& config,
+                             std::string_view text, bool has_version) {
+  const http::HttpConfig& http = config.gateway.http;
+  const Result<IpAddress> ip = IpAddress::parse(http.host);
+  const bool is_local = gateway::is_loopback_host(http.host) || (ip && !ip->is_unspecified());
+  std::set<std::string> upstreams = loopback_upstreams(text);
+  upstreams.erase(gateway::stdio_bridge_origin());  // it belongs on each machine
+  if (!is_local && upstreams.empty()) return;
+  shell.err << "\nwarning: the new node would copy addresses that hold for one machine only:\n";
+  if (is_local)
+    shell.err << "  http.address: " << host_port_text({http.host, http.port})
+              << "\n    For a load balancer on another machine, write \":" << http.port
+              << "\", which listens at all addresses,\n    and add the balancer to http.trustedProxies.\n";
+  for (const std::string& origin : upstreams) shell.err << "  upstream: " << printable(origin) << '\n';
+  if (!upstreams.empty())
+    shell.err << "    Name an address that all machines reach, unless each runs that server.\n";
+  const std::string option = config_option(file, shell.around);
+  if (!has_version) {
+    shell.err << "Edit " << file << ", run `kith restart" << option << "`, and create another token.\n";
+    return;
+  }
+  if (is_local)
+    shell.err << "For http.address, edit " << file << ", and run `kith restart" << option << "`.\n";
+  shell.err << "For " << (is_local ? "the other keys" : "that") << ", run `"
+            << commands_to_edit_version(option) << "`.\nThen create another token.\n";
 }
 
 // A new node would be healthy without them, and would refuse the calls of their models.
@@ -216,8 +251,18 @@ int NodeCommands::join_token() {
   const std::optional<Multiaddr> own = own_membership_address(*members);
   if (!own) return refuse_join_token(shell_, Error(Code::invalid, "the configuration turns the cluster off"));
 
-  const Result<Welcome> welcome = pack_welcome(*file, source_, around, around.compatibility);
+  // The history comes first, so that a change in between makes the new file count as old, not as current.
+  const json::object history = find_history();
+  const std::optional<config::Overlay> version =
+      config.source == Config::Source::cluster ? find_version_of_next_start(config) : std::nullopt;
+  const std::optional<std::string> text = version ? text_with_version(config, *version) : std::nullopt;
+  Result<Welcome> welcome = pack_welcome(*file, source_, around, around.compatibility, version, text);
   if (!welcome) return refuse_join_token(shell_, welcome.error());
+  if (const std::string base = base_file_text(history, find_uint(history, "current").value_or(0));
+      version && !base.empty()) {
+    welcome->files[base_file_of(Welcome::kConfigName)] = {.content = crypto::Secret(std::string_view(base)),
+                                                          .is_private = false};
+  }
   const std::optional<json::object> made =
       ask("POST", "/v1/join-tokens?lifetime_ms=" + std::to_string(lifetime / 1ms),
           json::serialize(welcome->to_json()));
@@ -226,6 +271,9 @@ int NodeCommands::join_token() {
                         .addresses = addresses_for_token(*given, *own)};
   shell_.out << token.text() << '\n' << std::flush;
   explain_join_token(shell_.err, token, lifetime);
+  if (!is_for_this_machine(token))
+    warn_of_local_addresses(shell_, *file, config, text ? std::string_view(*text) : config.text.reveal_text(),
+                            version.has_value());
   warn_of_providers_from_variables(shell_, socket().value_or(""), config);
   return kDone;
 }

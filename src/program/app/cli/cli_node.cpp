@@ -8,6 +8,8 @@
 #include "app/cli/cli_start.h"
 #include "app/cli/cli_table.h"
 #include "app/cli/config_folder.h"
+#include "app/cli/other_version.h"
+#include "app/cli/current_version.h"
 #include "app/configuration/cluster_file.h"
 #include "app/configuration/compatibility.h"
 #include "app/versions/apply_advice.h"
@@ -179,7 +181,8 @@ std::optional<ControlAnswer> NodeCommands::send(const std::string& method, const
 std::optional<json::object> NodeCommands::body_of(std::optional<ControlAnswer> answer) {
   if (!answer) return std::nullopt;
   if (answer->status / 100 == 2) return std::move(answer->body);
-  shell_.err << "kith: " << find_string(answer->body, "error") << '\n';
+  shell_.err << "kith: " << find_string(answer->body, "error")
+             << other_version_note(shell_, socket().value_or("")) << '\n';
   return std::nullopt;
 }
 
@@ -210,7 +213,20 @@ int NodeCommands::admin() {
             : kFailed;
 }
 
-int NodeCommands::leave() {
+// Only a cluster can have a journal of sessions. A node that hangs is not waited for.
+int NodeCommands::stop() {
+  const Result<std::string> at = socket();
+  const Result<ControlAnswer> status = at ? shell_.ask_node(*at, "GET", "/v1/status", 2s) : at.error();
+  const bool loses_sessions = status && array_at(status->body, "clusters").empty() &&
+                              find_int(status->body, "sessions").value_or(0) > 0;
+  const int exit_status = leave("stopped");
+  if (exit_status == kDone && loses_sessions)
+    shell_.err << "Browser sessions and waiting approvals have ended, since a single node has them in "
+                  "memory. `kith restart` would have kept them.\n";
+  return exit_status;
+}
+
+int NodeCommands::leave(std::string_view last_word) {
   auto asked = ask("POST", "/v1/leave");
   if (!asked) return kFailed;
   shell_.err << "leaving: requests in flight finish, writes are handed over\n";
@@ -218,7 +234,7 @@ int NodeCommands::leave() {
     return !answer && (answer.error().code() == Code::not_found || answer.error().code() == Code::refused);
   });
   if (gone) {
-    shell_.out << "left\n";
+    shell_.out << last_word << '\n';
     return kDone;
   }
   shell_.err << "kith: the node is still there after " << options_.timeout_seconds << " s\n";
@@ -243,9 +259,12 @@ bool NodeCommands::begin_restart() {
   std::optional<ControlAnswer> answer = wish();
   // The node refuses once for the sake of earlier commands, which print no warnings.
   if (answer && find_bool(answer->body, "needs_force") == std::optional(false)) answer = wish();
-  const std::optional<json::object> body = body_of(std::move(answer));
-  if (!body) return false;
-  for (const std::string& warning : find_strings(*body, "warnings"))
+  if (!answer) return false;
+  if (answer->status / 100 != 2) {  // body_of would advise a restart
+    shell_.err << "kith: " << find_string(answer->body, "error") << '\n';
+    return false;
+  }
+  for (const std::string& warning : find_strings(answer->body, "warnings"))
     shell_.err << "warning: " << printable(warning, 600) << '\n';
   return true;
 }
@@ -279,7 +298,8 @@ int NodeCommands::reload() {
   if (!body) return kFailed;
   const std::vector<std::string> changed = texts_at(*body, "changed", 200),
                                  refused = texts_at(*body, "refused", 400);
-  if (changed.empty()) shell_.out << "nothing has changed but secrets or certificates, if at all\n";
+  if (changed.empty() && refused.empty())
+    shell_.out << "nothing has changed but secrets or certificates, if at all\n";
   for (const std::string& key : changed) shell_.out << "changed: " << key << '\n';
   for (const std::string& key : texts_at(*body, "waiting", 200))
     shell_.out << "waits for a restart: " << key << '\n';
@@ -288,10 +308,12 @@ int NodeCommands::reload() {
     const size_t at = text.find(kApplyCommand);
     if (at == std::string::npos || !options_.socket.empty()) return text;
     const std::string file = choose_config(source_, shell_.around).value_or("");
-    if (!cluster_file_of(file).empty())
-      text.replace(at, kApplyCommand.size(),
-                   "kith config apply " + shell_word(file) + config_option(file, shell_.around));
-    return text;
+    if (cluster_file_of(file).empty()) return text;
+    const std::string option = config_option(file, shell_.around);
+    if (!is_behind_history(file, find_history(), shell_.files))
+      return text.replace(at, kApplyCommand.size(), "kith config apply " + shell_word(file) + option);
+    return text.replace(at, kApplyCommand.size(), commands_to_edit_version(option)) +
+           ". This node's file is older than that version";
   };
   for (const std::string& text : texts_at(*body, "warnings", 1200))
     shell_.err << "warning: " << with_file(text) << '\n';

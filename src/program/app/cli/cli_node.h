@@ -81,7 +81,8 @@ class NodeCommands {
 
   // Each returns the exit status of the program.
   int members();
-  int leave();
+  int leave(std::string_view last_word = "left");
+  int stop();  // as leave, and says what is lost
   int reload();
   int preview_reload();  // cli_access.cpp
   int review_access();   // likewise
@@ -143,9 +144,15 @@ class NodeCommands {
   std::string session_query() const;
   std::string cache_path(std::string query) const;
   int remove_cached(const std::string& path);
-  // with_places: adds files and lines to the nodes' errors; may be empty.
+  // with_places: adds files and lines to the nodes' errors; may be empty. current: gets the number of the
+  // version that has the change, unless there is none; may be null.
   int change_config(const std::string& path, json::object change, bool is_dry_run,
-                    const std::function<std::string(std::string_view)>& with_places = {});
+                    const std::function<std::string(std::string_view)>& with_places = {},
+                    uint64_t* current = nullptr);
+  // Of GET /v1/configuration. Empty, and nothing is said, if the node does not give it.
+  json::object find_history() const;
+  // Keeps a node's own file from undoing later versions. False: it has said why the change is refused.
+  bool check_base(const std::string& file, json::object& change, bool is_dry_run);
   // Says so when not every member has it, and gives the status.
   int confirmed(const json::object& body);
   // True, and it is printed, when that is how answers are wanted.

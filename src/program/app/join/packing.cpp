@@ -18,6 +18,7 @@ class PackingFiles final : public runtime::Files {
     Result<std::string> text = files_.read(path, max_bytes);
     const std::string name = name_of(path);
     if (name.empty()) return text;
+    if (text && name == replaced_name_) text = replacement_;
     if (text) {
       std::error_code failed;
       const std::filesystem::perms mode = std::filesystem::status(path, failed).permissions();
@@ -48,6 +49,14 @@ class PackingFiles final : public runtime::Files {
     if (name.ends_with('/')) name.pop_back();
     return name == "." || name == ".." || name.starts_with("../") ? "" : name;
   }
+  void replace(const std::string& path, std::string text) {
+    replaced_name_ = name_of(path);
+    replacement_ = std::move(text);
+  }
+  void add_document(const std::string& path, std::string_view text) {
+    if (const std::string name = name_of((folder_ / path).string()); !name.empty())
+      welcome_.files[name] = {.content = crypto::Secret(text), .is_private = true};
+  }
   Result<Welcome> take() { return failure_ ? Result<Welcome>(*failure_) : std::move(welcome_); }
 
  private:
@@ -58,6 +67,7 @@ class PackingFiles final : public runtime::Files {
 
   runtime::Files& files_;
   const std::filesystem::path folder_;
+  std::string replaced_name_, replacement_;
   Welcome welcome_;
   std::optional<Error> failure_;
 };
@@ -69,8 +79,18 @@ void rename_packed_file(Welcome& welcome, const std::string& from, const std::st
 }  // namespace
 
 Result<Welcome> pack_welcome(const std::string& file, const SourceOptions& source,
-                             config::Surroundings around, Compatibility level) {
+                             config::Surroundings around, Compatibility level,
+                             const std::optional<config::Overlay>& version,
+                             const std::optional<std::string>& text) {
   PackingFiles files(*around.files, file);
+  if (text) files.replace(file, *text);
+  if (version) {
+    around.overlay.read_document = [&](const std::string& name, const config::Overlay::ReadFile& read_file) {
+      Result<std::string> document = version->read_document(name, read_file);
+      if (document) files.add_document(name, *document);
+      return document;
+    };
+  }
   around.files = &files;
   around.compatibility = level;
   const Loaded loaded = load_from_sources(source, around, nullptr);

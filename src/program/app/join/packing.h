@@ -7,8 +7,11 @@
 namespace kith::app {
 
 // Blocks. level: that of the running node. Fails if such a file cannot be read. Other problems do not count,
-// since the node may have variables and secrets that this process lacks.
+// since the node may have variables and secrets that this process lacks. version: the cluster's, whose
+// documents are packed in place of the files. text: likewise, in place of that of `file`.
 Result<Welcome> pack_welcome(const std::string& file, const SourceOptions& source,
-                             config::Surroundings around, Compatibility level);
+                             config::Surroundings around, Compatibility level,
+                             const std::optional<config::Overlay>& version,
+                             const std::optional<std::string>& text);
 
 }  // namespace kith::app

@@ -177,9 +177,16 @@ runtime::Task<Result<std::vector<std::string>>> ReloadingVersions::try_out(Conte
   std::vector<std::string> warnings;
   warnings.reserve(loaded->problems.size());
   for (const config::Problem& problem : loaded->problems) warnings.push_back(line_of_problem(problem));
-  if (content && !overridden().edited.empty())
-    warnings.push_back("the file of " + parts_.plane.node_id() + " has edits of " +
-                       in_words(overridden().edited) + ", which count only if this version has them too");
+  if (content && file_part_) {
+    std::vector<std::string> left_out = overridden().edited;
+    std::erase_if(left_out, [&](const std::string& key) {
+      const json::value *in_file = find(*file_part_, key), *in_version = find(content->settings, key);
+      return in_file != nullptr && in_version != nullptr ? *in_file == *in_version : in_file == in_version;
+    });
+    if (!left_out.empty())
+      warnings.push_back("the file of " + parts_.plane.node_id() + " has edits of " + in_words(left_out) +
+                         ", which count only if this version has them too");
+  }
   if (loaded->config.gateway.apps.empty() && !parts_.running.gateway.apps.empty())
     warnings.emplace_back("it has no apps, so every request for those that run now gets 404");
   if (!waiting.empty()) warnings.push_back("a restart is needed for " + in_words(waiting));
