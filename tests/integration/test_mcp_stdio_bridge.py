@@ -343,6 +343,40 @@ class Trouble(BridgeTest):
             self.bridge.wait_until_none_runs()
 
 
+class ChangedFile(BridgeTest):
+    def rewrite(self, **servers):
+        file = self.run_.dir / "bridge.yaml"
+        file.write_text(json.dumps({**json.loads(file.read_text()), "servers": servers}))
+
+    def test_it_ends_only_the_conversations_of_servers_that_differ(self):
+        mock = self.bridge.mock()
+        self.bridge.start({"same": mock, "changed": mock, "removed": mock})
+        same, changed, removed = (self.bridge.client(name).initialize() for name in ("same", "changed", "removed"))
+        self.assertEqual(value(same, "count"), 1)
+        pids = {value(client, "pid") for client in (changed, removed)}
+        self.rewrite(same=mock, changed={"command": mock, "args": ["new"]}, added=mock)
+        self.assertEqual(value(self.bridge.client("added").initialize(), "count"), 1)
+        self.assertEqual(value(same, "count"), 2)
+        self.assertEqual([client.send("ping").status for client in (changed, removed)], [404, 404])
+        self.assertEqual(value(self.bridge.client("changed").initialize(), "surroundings")["arguments"], ["new"])
+        wait_until(lambda: not pids & set(self.bridge.running()), 30, self.bridge.process.tail)
+
+    def test_the_lists_of_a_changed_server_are_forgotten(self):
+        self.start()
+        self.conversation().tools()
+        self.rewrite(mock="false")
+        self.assertIn("exited with status 1", error_of(self.bridge.client("mock").send("initialize", **HELLO)))
+
+    def test_an_invalid_one_leaves_the_former_in_force_until_it_is_corrected(self):
+        self.start()
+        self.rewrite(added="KEY=1 cat")
+        self.assertEqual(value(self.conversation(), "count"), 1)
+        self.assertIn("changed file is refused", error_of(self.bridge.client("added").send("initialize", **HELLO)))
+        self.wait_log("put variables into env")
+        self.rewrite(added=self.bridge.mock())
+        self.assertEqual(value(self.bridge.client("added").initialize(), "count"), 1)
+
+
 class BehindTheGateway(BridgeTest):
     def start_gateway(self, app):
         idp = MockProvider(self.run_.ports.next())

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -20,6 +21,7 @@ struct ServerEntry {                 // servers.NAME
   std::map<std::string, std::string> from_headers;  // the header of each variable
   std::string directory;
 };
+using ServerPtr = std::shared_ptr<const ServerEntry>;
 
 struct BridgeFile {
   std::string host = "127.0.0.1";

@@ -6,7 +6,6 @@
 #include "http/server/server.h"
 #include "modes/mcp/stdio/front.h"
 #include "platform/isolation.h"
-#include "platform/limits.h"
 #include "platform/log_sink.h"
 #include "platform/runtime.h"
 #include "runtime/random.h"
@@ -17,8 +16,6 @@ namespace {
 constexpr const char* kLocalBridgeFile = "bridge.yaml";
 constexpr const char* kPackagedBridgeFile = "/etc/kith-bridge/bridge.yaml";
 constexpr Duration kDrainTime = 1s;
-// Each process takes four descriptors, and some programs fail with a limit much higher than the usual one.
-constexpr size_t kProcessesWithinUsualFileLimit = 64;
 
 void print_new_token(const admin::Invocation& call) {
   const std::string token = runtime::random_text(call.entropy);
@@ -57,14 +54,14 @@ std::vector<std::string> isolation_warnings(const admin::Invocation& call, const
   return warnings;
 }
 
-Task<void> serve_until_stopped(platform::Runtime& threads, const BridgeFile& file, Log log,
+Task<void> serve_until_stopped(platform::Runtime& threads, LiveFile& file, Log log,
                                std::unique_ptr<runtime::Listener> listener, std::stop_token stop) {
   runtime::Ports& ports = threads.control_ports();
-  Conversations conversations(threads.control(), file, ports.entropy, log);
+  Conversations conversations(threads.control(), file.settings(), ports.entropy, log);
   Front front(ports.loop, file, conversations, log);
   const std::unique_ptr<http::Server> server = http::make_server(ports, {}, front, nullptr, log);
   log.info("bridge listening",
-           {{"address", listener->local_endpoint().text()}, {"servers", file.servers.size()}});
+           {{"address", listener->local_endpoint().text()}, {"servers", file.servers().size()}});
   runtime::Scope accepting;
   accepting.spawn(server->serve(std::move(listener)));
   co_await runtime::sleep_until(ports.loop, kNever, std::move(stop));
@@ -76,12 +73,12 @@ Task<void> serve_until_stopped(platform::Runtime& threads, const BridgeFile& fil
   threads.stop();
 }
 
-Result<void> serve_bridge(const BridgeFile& file, const Log& log) {
-  if (file.max_processes > kProcessesWithinUsualFileLimit) platform::raise_file_limit();
+Result<void> serve_bridge(LiveFile& file, const Log& log) {
+  const BridgeFile& settings = file.settings();
   platform::Runtime threads(0);
-  KITH_TRY(const IpAddress address, IpAddress::parse(file.host.empty() ? "::" : file.host));
+  KITH_TRY(const IpAddress address, IpAddress::parse(settings.host.empty() ? "::" : settings.host));
   KITH_TRY(std::unique_ptr<runtime::Listener> listener,
-           threads.control().network().listen({address, file.port}));
+           threads.control().network().listen({address, settings.port}));
   std::stop_source stop;
   runtime::Scope scope;
   threads.control().on_signal({SIGINT, SIGTERM, SIGHUP}, [&stop](int /*signal*/) { stop.request_stop(); });
@@ -91,21 +88,33 @@ Result<void> serve_bridge(const BridgeFile& file, const Log& log) {
   return {};
 }
 
+LiveFile::Source source_at(const admin::Invocation& call, const std::string& path,
+                           const config::Surroundings& around) {
+  const auto read = [&call, path, around](config::Problems& problems) -> Result<BridgeFile> {
+    KITH_TRY(const std::string text, call.files.read(path, config::YamlLimits().max_bytes));
+    BridgeFile file = read_bridge_file(text, path, around, call.open_secrets, problems);
+    if (config::has_errors(problems))
+      return Error(Code::invalid, "the bridge's file is not valid", Side::config);
+    return file;
+  };
+  return {[path, stamp = around.stamp] { return stamp ? stamp(path) : ""; }, read};
+}
+
 Result<void> run_bridge(const admin::Invocation& call) {
   if (call.flags.contains("--new-token")) {
     print_new_token(call);
     return {};
   }
   KITH_TRY(const std::string path, choose_bridge_file(call));
-  KITH_TRY(const std::string text, call.files.read(path, config::YamlLimits().max_bytes));
   config::Surroundings around = call.around;
   std::error_code failed;
   around.directory = std::filesystem::absolute(path, failed).parent_path();
   config::Problems problems;
-  const BridgeFile file = read_bridge_file(text, path, around, call.open_secrets, problems);
+  const LiveFile::Source source = source_at(call, path, around);
+  const std::string stamp = source.stamp();
+  Result<BridgeFile> first = source.read(problems);
   for (const config::Problem& problem : problems) call.err << config::to_line(problem) << '\n';
-  if (config::has_errors(problems))
-    return Error(Code::invalid, "the bridge's file is not valid", Side::config);
+  if (!first) return first.error();
   if (call.flags.contains("--check")) {
     call.out << "the bridge's file is valid\n";
     return {};
@@ -113,6 +122,7 @@ Result<void> run_bridge(const admin::Invocation& call) {
   platform::hide_own_memory();
   const Log log(platform::make_log_sink({}), "bridge");
   for (const std::string& warning : isolation_warnings(call, path, around.directory)) log.warn(warning);
+  LiveFile file(source, stamp, *std::move(first), log);
   return serve_bridge(file, log);
 }
 
@@ -125,7 +135,7 @@ admin::Command bridge_command() {
       .argument = "file",
       .argument_help = std::string("The bridge's file (default: ") + kPackagedBridgeFile + ", or " +
                        kLocalBridgeFile + ")",
-      .flags = {{"--check", "Only check the file"},
+      .flags = {{"--check", "Only check the file, and start no server"},
                 {"--new-token", "Only print a new token for the node, and its hash for the file", "--check"}},
       .run = run_bridge};
 }

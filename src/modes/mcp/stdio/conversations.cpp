@@ -37,8 +37,10 @@ Launch launch_for_lists(Launch launch) {
   return launch;
 }
 
+// The entry's address tells it from an earlier one of its name, whose lists are of no use.
 crypto::Digest kind_of(const Launch& launch) {
-  std::string text = quote(launch.name) + launch_for_lists(launch).initialize_params;
+  std::string text = std::to_string(reinterpret_cast<uintptr_t>(launch.server.get())) + quote(launch.name) +
+                     launch_for_lists(launch).initialize_params;
   for (const auto& [name, value] : launch.values) text += hex(crypto::sha256(value.reveal()));
   return crypto::sha256(as_bytes(text));
 }
@@ -201,6 +203,15 @@ void Conversations::end(const Ptr& conversation, const std::string& reason) {
   if (conversation->process && !conversation->has_ended()) conversation->process->end(reason);
   conversation->stream->close();
   conversations_.erase(conversation->id);
+}
+
+void Conversations::retire(const ServerPtr& server) {
+  const std::string reason = "was ended, since the bridge's file has changed";
+  pool_.end_all_of(server, reason);
+  std::vector<Ptr> ended;
+  for (const auto& [id, conversation] : conversations_)
+    if (conversation->launch.server == server) ended.push_back(conversation);
+  for (const Ptr& conversation : ended) end(conversation, reason);
 }
 
 void Conversations::make_room() {

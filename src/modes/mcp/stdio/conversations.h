@@ -51,6 +51,8 @@ class Conversations {
   // serves a second user, or goes on with a secret that was replaced.
   Ptr find(std::string_view id, const Launch& launch);
   void end(const Ptr& conversation, const std::string& reason);
+  // Ends the conversations and processes of an entry that the file no longer has.
+  void retire(const ServerPtr& server);
   Task<void> close();
 
  private:

@@ -52,7 +52,8 @@ std::optional<Refusal> Front::admit(const http::Exchange& exchange, Launch& laun
   if (headers.find("Origin")) return refusal(403, kAccessDenied, "The bridge serves no browsers.");
   const std::string_view token =
       without_bearer(headers.find(kTokenHeader).value_or(headers.get("Authorization")));
-  if (token.empty() || !crypto::equal_constant_time(crypto::sha256(as_bytes(token)), file_.token_hash)) {
+  if (token.empty() ||
+      !crypto::equal_constant_time(crypto::sha256(as_bytes(token)), file_.settings().token_hash)) {
     if (loop_.now() >= next_refusal_logged_) {
       log_.warn("a caller's token does not match tokenHash", {{"peer", exchange.origin().peer.text()}});
       next_refusal_logged_ = loop_.now() + kRefusalLogPause;
@@ -68,23 +69,24 @@ std::optional<Refusal> Front::admit(const http::Exchange& exchange, Launch& laun
         "bridge under another user");
 
   const std::string_view path = request.target.path;
-  const auto server = file_.servers.find(std::string(path.substr(path.starts_with('/') ? 1 : 0)));
-  if (server == file_.servers.end()) {
+  const auto server = file_.servers().find(std::string(path.substr(path.starts_with('/') ? 1 : 0)));
+  if (server == file_.servers().end()) {
     std::vector<std::string> paths;
-    paths.reserve(file_.servers.size());
-    for (const auto& [name, entry] : file_.servers) paths.push_back("/" + name);
-    return refusal(
-        404, kInvalidRequest,
-        "The bridge has no server at " + printable(path, 80) + ". It has " + in_words(paths) + ".");
+    paths.reserve(file_.servers().size());
+    for (const auto& [name, entry] : file_.servers()) paths.push_back("/" + name);
+    return refusal(404, kInvalidRequest,
+                   "The bridge has no server at " + printable(path, 80) + ". It has " + in_words(paths) +
+                       "." + (file_.is_change_refused() ? " Its changed file is refused: see its log." : ""));
   }
   if (request.method != "POST" && request.method != "GET" && request.method != "DELETE")
     return refusal(405, kInvalidRequest, "The method must be POST, GET or DELETE.");
   launch.name = server->first;
-  launch.server = &server->second;
+  launch.server = server->second;
   return take_values(headers, token, launch);
 }
 
 Task<std::optional<Refusal>> Front::serve(http::Exchange& exchange) {
+  for (const ServerPtr& server : file_.refresh()) conversations_.retire(server);
   Launch launch;
   if (std::optional<Refusal> refused = admit(exchange, launch)) co_return refused;
   const http::RequestHead& request = exchange.request();

@@ -3,12 +3,13 @@
 #pragma once
 
 #include "modes/mcp/stdio/conversations.h"
+#include "modes/mcp/stdio/live_file.h"
 
 namespace kith::modes::mcp::stdio {
 
 class Front final : public http::Handler {
  public:
-  Front(runtime::Loop& loop, const BridgeFile& file, Conversations& conversations, Log log)
+  Front(runtime::Loop& loop, LiveFile& file, Conversations& conversations, Log log)
       : loop_(loop), file_(file), conversations_(conversations), log_(std::move(log)) {}
 
   Task<void> handle(http::Exchange& exchange) override;
@@ -19,7 +20,7 @@ class Front final : public http::Handler {
   Task<std::optional<Refusal>> serve(http::Exchange& exchange);
 
   runtime::Loop& loop_;
-  const BridgeFile& file_;
+  LiveFile& file_;
   Conversations& conversations_;
   const Log log_;
   MonoTime next_refusal_logged_{};

@@ -39,6 +39,11 @@ Task<void> ProcessPool::run(ProcessPtr process) {
   room_made_.notify_all();
 }
 
+void ProcessPool::end_all_of(const ServerPtr& server, const std::string& reason) {
+  for (const ProcessPtr& process : std::set(processes_))
+    if (process->server() == server) process->end(reason);
+}
+
 Task<void> ProcessPool::close() {
   scope_.request_stop();
   for (const ProcessPtr& process : std::set(processes_)) process->end("was stopped with its bridge");

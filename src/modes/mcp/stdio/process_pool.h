@@ -16,6 +16,7 @@ class ProcessPool {
   // The process takes requests at once, and starts when those that are ending have made room. An unused
   // process for lists gives way, but that of a conversation never does: its state would be lost.
   Result<ProcessPtr> start(Launch launch, ServerProcess::Listener on_notification);
+  void end_all_of(const ServerPtr& server, const std::string& reason);
   // Ends all processes, and completes when they are gone.
   Task<void> close();
 

@@ -16,10 +16,10 @@
 
 namespace kith::modes::mcp::stdio {
 
-// What a process is started with. The entry outlives it.
+// What a process is started with.
 struct Launch {
   std::string name;
-  const ServerEntry* server = nullptr;
+  ServerPtr server;
   std::map<std::string, crypto::Secret> values;  // of the variables in fromHeaders
   std::string initialize_params;
 };
@@ -46,6 +46,7 @@ class ServerProcess {
   // Takes what the server says outside of requests, and is closed with the process.
   void set_stream(OutletPtr stream) { stream_ = std::move(stream); }
 
+  const ServerPtr& server() const { return launch_.server; }
   bool is_ending() const { return is_ending_; }
   bool is_shared() const { return on_notification_ != nullptr; }
   bool is_busy() const { return !pending_.empty(); }
