@@ -51,6 +51,9 @@ class QuickStarts(TutorialTest):
             fill_in_forms(browser, browser.open(link), name)
             page = fill_in_forms(browser, browser.open(re.search(r"<(http.*?)>", text)[1]), name)
             self.assertIn(f"ANTHROPIC_BASE_URL={origin}", page.text)
+            self.assertRegex(
+                page.text, r"(?s)<pre>export KITH_API_KEY=\w+\n</pre>.*config.toml</p>.*<pre>model_provider"
+            )
 
         def post(path, body, **headers):
             headers |= {"Content-Type": "application/json", "X-Requested-With": "fetch"}
@@ -102,10 +105,39 @@ class QuickStarts(TutorialTest):
             self.assertRegex(printed, rf"(?s){port}.* in use.*{what} did not start.*status 1")
             self.assertTrue(is_free(9900) and is_free(8811))
         self.assertIn("runs in the background", self.type("kith start\n"))
-        self.assertRegex(self.type("kith start\n"), "(?s)runs already.*bridge anew, run `kith leave`")
+        self.assertRegex(self.type("kith start\n"), "(?s)runs already.*bridge anew, run `kith stop`")
         self.type("kith restart\n")
         self.assertFalse(is_free(8811))
         self.assertIn("stopped the node", self.type(init + "\n"))
+
+    def test_a_stdio_server_that_cannot_start_is_named_and_corrected_without_a_restart(self):
+        self.take_usual_ports()
+        folder, port, bridge = self.enter_empty_folder(), self.run_.ports.next(), Bridge(self.run_, program())
+        servers = f"--stdio 'demo=ls /nowhere' --stdio 'slow={bridge.mock('mute')}'"
+        printed = self.type(f"kith init --url http://localhost:{port} {servers} --start --invite ann 2>&1\n")
+        cause = "The server demo exited with status 2. It wrote:.*nowhere"
+        self.assertRegex(printed, f"(?s)warning: {cause}.*bridge.yaml.*runs in the background")
+        self.assertNotIn("server slow", printed)
+        self.assertNotIn(f"init --url http://localhost:{port}", self.type("ps -eww -o args\n"))
+
+        browser = Browser(f"http://localhost:{port}")
+        self.addCleanup(browser.close)
+        fill_in_forms(browser, browser.open(re.findall(r"http\S+", printed)[-1]))
+        token = log_in_agent(browser, f"http://localhost:{port}/mcp")
+
+        def tools():
+            return mcp.Client([types.SimpleNamespace(address=("localhost", port))], token).initialize().tools()
+
+        file = folder / "bridge.yaml"
+        file.write_text(file.read_text().replace(" mute", " plain"))
+        wait_until(lambda: "slow_count" in tools(), 60, "the tools of the changed server")
+        status = self.type("kith status || true\n")
+        self.assertRegex(status, f"app demo: .* is unhealthy: .*{cause}")
+        self.assertNotIn("Does kith bridge run", status)
+        file.write_text(file.read_text().replace("ls /nowhere", bridge.mock()))
+        wait_until(lambda: "demo_count" in tools(), 60, "the tools of the corrected server")
+        self.assertRegex(self.type("kith stop 2>&1\n"), "(?s)stopped.*Browser sessions .* have ended")
+        wait_until(lambda: is_free(8811) and not bridge.running(), 60, "the bridge to end with the node")
 
     def test_the_shell_gives_a_node_only_the_provider_variables_that_its_file_needs(self):
         self.take_usual_ports()
@@ -148,7 +180,7 @@ class QuickStarts(TutorialTest):
         agents = [mcp.Client([node], token).initialize() for _ in range(15)]
         for agent in agents:
             wait_until(lambda: {"time_count", "shop_pay"} <= set(agent.tools()), 60, "both servers' tools")
-        self.assertEqual(len(bridge.started()), 1)
+        self.assertLessEqual(len(bridge.started()), 2)  # for the trial at the start, and for all lists
         self.assertEqual([one.text("time_count") for one in (agents[0], agent, agent)], ["1", "1", "2"])
         self.assertIn("body_bytes", agent.text("shop_pay", amount=5))
 

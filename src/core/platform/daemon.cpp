@@ -17,6 +17,8 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <cstring>
+#include <fstream>
 
 #include "platform/fd.h"
 #include "platform/system.h"
@@ -56,6 +58,17 @@ bool become_daemon_user(const Daemon::Options& options) {
     return false;
   if (options.may_bind_low_ports) pass_on_low_ports();
   return ::chdir(user->pw_dir) == 0 && ::setenv("HOME", user->pw_dir, 1) == 0;
+}
+
+// `ps` shows the memory of the arguments, in which a fork has the command of its parent (proc(5)).
+void show_in_ps_as(const char* title) {
+  ::prctl(PR_SET_NAME, title);
+  std::string arguments;
+  std::getline(std::ifstream("/proc/self/cmdline"), arguments, static_cast<char>(-1));
+  // A loader that was run by hand has arguments before the program's.
+  if (arguments.empty() || std::strcmp(arguments.c_str(), program_invocation_name) != 0) return;
+  std::memset(program_invocation_name, 0, arguments.size());
+  std::string_view(title).copy(program_invocation_name, arguments.size() - 1);
 }
 
 }  // namespace
@@ -103,6 +116,7 @@ Result<void> Daemon::end_with(const Daemon& other) const {
   if (watcher > 0) return {};
 
   if (!detach_with(watched.get(), own.get())) ::_exit(1);
+  show_in_ps_as("kith-watcher");
   pollfd ended{STDIN_FILENO, POLLIN, 0};
   while (::poll(&ended, 1, -1) < 0 && errno == EINTR) {
   }

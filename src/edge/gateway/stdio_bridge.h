@@ -8,6 +8,7 @@
 namespace kith::gateway {
 
 inline constexpr uint16_t kStdioBridgePort = 8811;
+inline constexpr const char* kStdioBridgeTokenName = "bridge.token";  // among the node's secrets
 
 inline std::string stdio_bridge_address() { return "127.0.0.1:" + std::to_string(kStdioBridgePort); }
 inline std::string stdio_bridge_origin() { return "http://" + stdio_bridge_address(); }

@@ -9,6 +9,7 @@
 namespace kith::modes::mcp {
 namespace {
 
+constexpr size_t kMaxLastErrorBytes = 400;  // with room for what a server has said
 constexpr Duration kEraLifetime = 1min, kMirroredLifetime = 1min, kRestAfterTimeout = 10s;
 constexpr size_t kTagDigits = 12;
 
@@ -155,7 +156,7 @@ void ServerState::note_failure(const Error& error, bool rests, MonoTime now) {
     longest_delay_ = Duration(0);
   }
   const std::lock_guard lock(mutex_);
-  last_error_ = printable(error.message());
+  last_error_ = printable(error.message(), kMaxLastErrorBytes);
   ++failure_count_;
 }
 

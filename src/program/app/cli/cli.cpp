@@ -406,6 +406,14 @@ std::string config_footer() {
          "\n  -v,--verbose                " + kVerboseHelp;
 }
 
+// Of the parsed command: whether it asks a node that it has yet to find, or its help offers -c.
+bool reads_config(const CLI::App& app) {
+  const CLI::App* command = &app;
+  while (!command->get_subcommands().empty()) command = command->get_subcommands().front();
+  if (const CLI::Option* socket = command->get_option_no_throw("--socket")) return socket->count() == 0;
+  return command == &app || command->get_footer().ends_with(config_footer());
+}
+
 void add_format(CLI::App& sub, std::string& value, const std::vector<std::string>& words) {
   sub.add_option("-o,--output,--format", value, "The output format")
       ->check(CLI::IsMember(words))
@@ -453,7 +461,7 @@ void declare_user_commands(CLI::App& app, const Declare& command, NodeOptions& o
   CLI::App* list = command(*users, "list", "List the users", [&] { return node.list_users(); });
   list->add_option("--search", options.search, "Select by a part of a subject, name or e-mail address");
   list->add_option("--status", options.status, "Select by status")
-      ->check(CLI::IsMember({"active", "disabled", "gone", "provisioned"}));
+      ->check(CLI::IsMember({"active", "disabled", "gone", "provisioned", "invited"}));
   list->add_flag("--without-scim", options.without_scim, "Select the logins that match no SCIM user");
   list->add_option("--limit", options.limit, "The maximum number of users to list")
       ->check(CLI::Range(1, 10'000))
@@ -614,7 +622,7 @@ void declare_node_commands(CLI::App& app, const Declare& command, NodeOptions& o
   CLI::App* leave =
       command(app, "leave", "Drain and stop the running node, as SIGTERM does", [&] { return node.leave(); });
   // The parser's own aliases would change the line of `leave` in the help, which scripts read.
-  CLI::App* stop = command(app, "stop", "The same as leave", [&] { return node.leave(); });
+  CLI::App* stop = command(app, "stop", "The same as leave", [&] { return node.stop(); });
   CLI::App* reload =
       command(app, "reload", "Reload the configuration without a restart", [&] { return options.is_dry_run ? node.preview_reload() : node.reload(); });
   CLI::Option* dry_run = reload->add_flag("--dry-run", options.is_dry_run, "Only show who would gain or lose what");
@@ -1018,6 +1026,7 @@ int run_cli(const std::vector<std::string>& arguments, Shell& shell, const RunNo
       options.source.config = kLocalConfig;
       options.arguments.insert(options.arguments.begin(), {"--config", kLocalConfig});
     }
+    if (reads_config(app)) shell.err << unread_local_config_note(options.source, shell.around);
   } catch (const CLI::Error& error) {
     shell.err << "kith: " << error.what() << '\n';
     return kUsage;

@@ -11,8 +11,10 @@
 #include "app/cli/config_folder.h"
 #include "app/cli/init/first_secrets.h"
 #include "app/cli/local_config.h"
+#include "app/cli/stdio_trial.h"
 #include "base/in_words.h"
 #include "base/text.h"
+#include "gateway/stdio_bridge.h"
 #include "platform/command.h"
 #include "platform/daemon.h"
 #include "platform/environment.h"
@@ -171,8 +173,9 @@ class NodeStarter {
     if (bridge_file().empty()) return finish_start();
     if (is_run_by_systemd(shell_, file_)) {
       for (const char* verb : {"enable", "start"}) KITH_TRY_VOID(run_systemctl(verb, "kith-bridge"));
+      warn_of_stdio_servers(bridge_file());
     } else {
-      shell_.out << "To start its stdio bridge anew, run `kith leave" << option_ << "` and `kith start"
+      shell_.out << "To start its stdio bridge anew, run `kith stop" << option_ << "` and `kith start"
                  << option_ << "`.\n";
     }
     return finish_start();
@@ -184,6 +187,7 @@ class NodeStarter {
     for (const std::string& unit : units)
       for (const char* verb : {"enable", "restart"}) KITH_TRY_VOID(run_systemctl(verb, unit));
     comes_true_in_time([this] { return has_started(); });
+    if (units.size() > 1) warn_of_stdio_servers(kSystemBridgeFile);
     KITH_TRY_VOID(finish_start());
     shell_.out << "Kith runs as a service, so its commands need sudo. `journalctl -u "
                << joined(units, " -u ") << "` shows the log.\n";
@@ -211,7 +215,7 @@ class NodeStarter {
                  << option_ << "`.\n";
     if (would_stay_root(options))
       shell_.err << "warning: the node runs as root, since there is no user kith. To change that, run:\n"
-                 << "  kith leave" << option_ << "\n  " << command_to_add_user(options.user)
+                 << "  kith stop" << option_ << "\n  " << command_to_add_user(options.user)
                  << "\n  chown -R kith: /var/lib/kith /run/kith\n"
                     "  chgrp kith /etc/kith/secrets.yaml && chmod 640 /etc/kith/secrets.yaml\n"
                  << "  kith start" << option_ << '\n';
@@ -227,7 +231,7 @@ class NodeStarter {
       return started;
     }
     KITH_TRY_VOID(finish_start());
-    shell_.out << "Kith runs in the background, and logs to " << options.log << ". `kith leave" << option_
+    shell_.out << "Kith runs in the background, and logs to " << options.log << ". `kith stop" << option_
                << "` stops it.\n";
     return {};
   }
@@ -243,7 +247,7 @@ class NodeStarter {
     if (would_stay_root(options)) {
       shell_.err << "warning: the stdio servers are not started, since they would run as root. To start them "
                     "as a user of their own, run:\n  "
-                 << command_to_add_user(options.user) << "\n  kith leave" << option_ << " && kith start"
+                 << command_to_add_user(options.user) << "\n  kith stop" << option_ << " && kith start"
                  << option_ << '\n';
       return {};
     }
@@ -257,7 +261,22 @@ class NodeStarter {
     if (!comes_true_in_time([&] { return !bridge.is_running() || listens(); }) || !bridge.is_running())
       return failure_of("the stdio bridge", bridge);
     shell_.err << bridge.output();  // with its warning if the servers can read the node's secrets
+    warn_of_stdio_servers(file);
     return {};
+  }
+
+  // The start goes on, since the other servers and apps can serve.
+  void warn_of_stdio_servers(const std::string& file) const {
+    FirstSecrets secrets(shell_, std::filesystem::path(file_).replace_filename("secrets.yaml").string());
+    const Result<std::string> text = shell_.files.read(file);
+    if (!text || !secrets.read()) return;
+    const Result<crypto::Secret> token = secrets.find(gateway::kStdioBridgeTokenName);
+    if (!token) return;
+    for (const std::string& error : try_stdio_servers(*text, *token)) {
+      shell_.err << "warning: ";
+      for (const std::string_view line : split(error, '\n')) shell_.err << printable(line, 1000) << "\n  ";
+      shell_.err << "Correct it in " << file << ". The bridge needs no restart.\n";
+    }
   }
 
   Error failure_of(const std::string& what, const platform::Daemon& program) const {

@@ -205,6 +205,7 @@ metrics::Warnings NodeReports::warnings(const metrics::Samples& samples) {
   warn_of_reloads(node_.reloader.outcome().last_taken, node_.reloader.provider_status(), found);
   warn_of_slips(node_.running, found);
   warn_of_metrics(samples, node_.running, node_.ports.loop.wall_now(), found);
+  explain_stdio_failures(*node_.routes, found);
   return found;
 }
 

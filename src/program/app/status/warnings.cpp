@@ -133,12 +133,16 @@ bool is_back(const json::object& absent, const json::array& members) {
   });
 }
 
-// The gateway knows the bridge only as a server, so its default address is the one sign of it.
-void ask_about_stdio_bridge(metrics::Warnings& warnings) {
-  for (metrics::Warning& warning : warnings)
-    if (warning.message.ends_with(" " + gateway::stdio_bridge_origin() + " is unhealthy"))
-      warning.message +=
-          ". Does kith bridge run on this machine? Its log says why it or a server did not start";
+// Of an app that judges its server by its requests; "" if there is none.
+std::string last_error_of_app(const gateway::Routes& routes, std::string_view name) {
+  for (const gateway::App& app : routes.apps) {
+    if (app.mode->judged_servers(MonoTime()).empty()) continue;
+    const json::object status = app.mode->status();
+    for (const json::value& each : array_at(status, "apps"))
+      if (each.is_object() && find_string(each.get_object(), "name") == name)
+        return std::string(find_string(each.get_object(), "last_error"));
+  }
+  return "";
 }
 
 // An expired list has a warning of its own.
@@ -207,6 +211,20 @@ void warn_of_reloads(const Reloader::Taken& last, const std::optional<RemoteSecr
          "the secret provider cannot be read, and its last values stay in force: " + secrets->error});
 }
 
+// The gateway knows the bridge only as a server, so its default address is the one sign of it.
+void explain_stdio_failures(const gateway::Routes& routes, metrics::Warnings& warnings) {
+  constexpr std::string_view kHead = "app ";
+  const std::string tail = ": " + gateway::stdio_bridge_origin() + " is unhealthy";
+  for (metrics::Warning& warning : warnings) {
+    std::string& message = warning.message;
+    if (!message.starts_with(kHead) || !message.ends_with(tail)) continue;
+    const std::string error =
+        last_error_of_app(routes, message.substr(kHead.size(), message.size() - kHead.size() - tail.size()));
+    if (!error.empty()) message.append(": ").append(error);
+    if (error.find("responded") == std::string::npos) message += ". Does kith bridge run on this machine?";
+  }
+}
+
 void warn_of_slips(const Config& config, metrics::Warnings& warnings) {
   for (const std::string& slip : config.slips) warnings.push_back({kConfigDoubtful, slip});
 }
@@ -214,7 +232,6 @@ void warn_of_slips(const Config& config, metrics::Warnings& warnings) {
 void warn_of_metrics(const metrics::Samples& samples, const Config& config, WallTime now,
                      metrics::Warnings& warnings) {
   metrics::add_warnings(samples, kNodeAlarms, warnings);
-  ask_about_stdio_bridge(warnings);
   warn_of_logins(samples, config.gateway, warnings);
   for (const admin::Extension* extension : admin_extensions())
     metrics::add_warnings(samples, extension->alarms, warnings);

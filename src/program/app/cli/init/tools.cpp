@@ -23,7 +23,7 @@ constexpr InitFlag kApiFlag{"--api",
 constexpr InitFlag kApproveFlag{
     "--approve", "Have the agent's user approve a tool, as NAME.TOOL[:ARGUMENT>NUMBER]; may be repeated",
     "A call that its user approves, such as shop.pay:amount>1000", true};
-constexpr const char* kBridgeTokenName = "bridge.token";
+constexpr const char* kBridgeTokenName = gateway::kStdioBridgeTokenName;
 constexpr const char* kAllowOtherTools = R"({ tools: ["*"], allowAll: true })";
 
 class ToolsPlanner {
