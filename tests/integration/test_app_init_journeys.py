@@ -2,6 +2,7 @@
 
 import json
 import os
+import pathlib
 import pty
 import re
 import select
@@ -57,7 +58,8 @@ class InFolder(ProcessTest):
 
     def assert_short(self):
         lines = [line for line in self.config.read_text().splitlines() if line and not line.startswith("#")]
-        self.assertLessEqual(len(lines), 8, lines)
+        has_own_front = any("acme" in line or "disableSecure" in line for line in lines)
+        self.assertLessEqual(len(lines), 9 if has_own_front else 8, lines)
         self.assertLessEqual(max(len(re.findall(r"\w:(?: |$)", line)) for line in lines), 5, lines)
 
     def start(self):
@@ -86,7 +88,7 @@ class Protect(InFolder):
                 self.assertEqual("set X-Forwarded-For" in printed, "trustedProxies" in self.config.read_text())
         self.assertEqual(self.secrets.stat().st_mode & 0o777, 0o600)
 
-    def test_a_session_is_listed_with_the_name_and_address_that_applications_get_from_entra_id(self):
+    def start_behind_entra_id(self, allow="everyone"):
         provider, port = MockProvider(self.run_.ports.next()), self.run_.ports.next()
         self.addCleanup(provider.close)
         realm, wiki = provider.realm("corp"), f"http://wiki.localhost:{port}"
@@ -97,9 +99,57 @@ class Protect(InFolder):
         self.init("--url", f"http://localhost:{port}", *flags, "--app", f"wiki.localhost={self.make_upstream().url}")
         named = f'issuer: "{realm.issuer}", oidcWellKnownURL:'
         self.config.write_text(self.config.read_text().replace("oidcWellKnownURL:", named))
+        self.config.write_text(self.config.read_text().replace("allow: everyone", f"allow: {allow}"))
         self.start()
         browser = Browser(f"http://localhost:{port}").route(("127.0.0.1", port)).route(("127.0.0.1", port), wiki)
         self.addCleanup(browser.close)
+        return realm, browser, wiki
+
+    def test_a_disabled_user_is_in_the_backup(self):
+        _, browser, wiki = self.start_behind_entra_id()
+        browser.open(wiki + "/echo")
+        self.assertEqual(self.kith("users", "disable", "alice").returncode, 0)
+        done = self.kith("backup", "saved.db")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(self.kith("stop").returncode, 0)
+        (self.folder / "data").rename(self.folder / "lost")
+        self.start()
+        done = self.kith("restore", "saved.db")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("disabled", self.kith("users", "show", "alice").stdout)
+
+    def test_a_refused_client_secret_needs_attention_until_a_login_succeeds(self):
+        realm, browser, wiki = self.start_behind_entra_id()
+        realm.replies["token"] = lambda _: (401, {"error": "invalid_client", "error_description": "AADSTS7000215"}, {})
+        self.assertEqual(browser.open(wiki + "/echo").status, 502)
+        self.assertRegex(self.kith("status").stdout, "warning: .*connector oidc.*oauthClientSecret.*AADSTS7000215")
+        del realm.replies["token"]
+        self.assertEqual(browser.open(wiki + "/echo").status, 200)
+        self.assertIn("Nothing needs attention.", self.kith("status").stdout)
+
+    def test_explain_says_why_a_group_of_entra_id_is_missed(self):
+        _, browser, wiki = self.start_behind_entra_id("{ groups: [Finance] }")
+        self.assertEqual(browser.open(wiki + "/echo").status, 403)
+        for words, note in (
+            (["alice"], "groups claim.*next login or token refresh"),
+            (["alice", "--claim", f"groups={TENANT_ID}"], "object IDs"),
+            (["bob"], "groups are unknown.*--claim"),
+        ):
+            self.assertRegex(self.kith("explain", wiki, "--user", *words).stdout, f"\nnote .*{note}")
+        self.assertNotIn("\nnote", self.kith("explain", wiki, "--user", "alice", "--claim", "groups=Sales").stdout)
+
+    def test_explain_knows_the_groups_of_an_own_user_who_has_no_session(self):
+        self.init("--url", f"http://localhost:{self.run_.ports.next()}", "--provider", "own", *WIKI)
+        text = self.config.read_text().replace(":9900", f":{self.run_.ports.next()}")
+        self.config.write_text(text.replace("allow: everyone", "allow: { groups: [shop] }"))
+        self.start()
+        for name, group, decision in (("ann", "shop", "allow"), ("bob", "sales", "deny")):
+            self.assertEqual(self.kith("users", "invite", name, "--groups", group).returncode, 0)
+            told = json.loads(self.kith("explain", "wiki.example.test", "--user", name, "-o", "json").stdout)
+            self.assertEqual((told["decision"], told["users"][0]["claims_from"]), (decision, "user record"))
+
+    def test_a_session_is_listed_with_the_name_and_address_that_applications_get_from_entra_id(self):
+        _, browser, wiki = self.start_behind_entra_id()
         self.assertEqual(seen_headers(browser.open(wiki + "/echo"))["remote-email"], "ann@example.test")
         self.assertRegex(self.kith("sessions", "list").stdout, r"ann@example\.test .* Ann Lee\n")
 
@@ -159,7 +209,7 @@ class Protect(InFolder):
     def test_it_keeps_the_storage_key_of_the_file_that_it_replaces(self):
         self.init()
         self.init("--force", *GOOGLE, *WIKI)
-        self.assertIn("storage: { keys: { current: <kith.journal-key> } }", self.config.read_text())
+        self.assertIn("storage: { keys: { current: <kith.journal-key> }", self.config.read_text())
         self.assertEqual(self.kith("validate").returncode, 0)
 
     def test_force_keeps_a_copy_of_each_file_that_it_changes(self):
@@ -220,7 +270,9 @@ class Secrets(InFolder):
         self.write_secrets(before)
         printed = self.init(*GOOGLE, "--client", "grafana=https://grafana.example.test/back")
         self.assertIn("the value of grafana.secret", printed)
-        after = f"{before}\n    google.secret: {json.dumps(SECRET)}\n"
+        added = {name: json.dumps(self.stored(name)) for name in ("google.secret", "kith.journal-key")}
+        after = before + "\n" + "".join(f"    {name}: {value}\n" for name, value in added.items())
+        self.assertEqual(self.stored("google.secret"), SECRET)
         self.assertEqual((self.secrets.read_text(), self.secrets.stat().st_mode & 0o777), (after, 0o640))
         self.init("--force", *GOOGLE, *WIKI, typed="")
         refused = self.kith("init", "--force", *GOOGLE, *WIKI, KITH_CLIENT_SECRET="another")
@@ -283,6 +335,7 @@ class Tools(InFolder):
         plain = {"properties": {"amount": {"type": "number"}}}
         # A body that may be left out, but not in part, is the one argument `body`.
         schemas = {"pay": plain, "refund": {**plain, "required": ["amount"]}, "tip": {"allOf": [plain], **plain}}
+        schemas["note"] = {"type": "object", "properties": {}}
         paths = {
             f"/{name}": {
                 "post": {"operationId": name, "requestBody": {"content": {"application/json": {"schema": one}}}}
@@ -302,7 +355,8 @@ class Tools(InFolder):
         self.assertNotIn(self.stored("bridge.token"), text)
 
     def test_an_argument_passes_if_one_of_the_tools_may_have_it(self):
-        for call in ("shop.refund:body.amount>1", "shop.*:amount>1", "shop.tip:body.other>1", "files.any:thing>1"):
+        free = "shop.tip:body.other>1", "shop.note:body.other>1", "files.any:thing>1"
+        for call in ("shop.refund:body.amount>1", "shop.*:amount>1", *free):
             self.init("--force", *URL, *self.STDIO, *self.API, "--approve", call)
             self.assert_all_is_well()
 
@@ -366,7 +420,7 @@ class Models(InFolder):
         shown = self.shown()
         self.assertEqual(shown["llm"]["selfService"]["terms"][0]["teams"], ["team-*"])
         self.assertEqual([app["name"] for app in shown["apps"]], ["kith-cli"])
-        self.init("--force", "--ask", typed="\n".join(["models", URL[1], "", "anthropic", "", "50", *[""] * 7]))
+        self.init("--force", "--ask", typed="\n".join(["models", URL[1], "", "anthropic", "", "50", *[""] * 8]))
         self.assertIn("<anthropic.api-key>", self.config.read_text())
 
     def test_a_directorys_groups_are_teams_only_if_they_are_named(self):
@@ -379,6 +433,24 @@ class Models(InFolder):
         for kind, has_note in (("ollama", False), ("compatible", True)):
             printed = self.init("--force", *URL, "--budget", "50", "--models", f"lab={kind},http://127.0.0.1:9/v1")
             self.assertEqual("Budgets do not count" in printed, has_note, printed)
+
+    def test_prices_are_fetched_only_on_request(self):
+        self.init(*URL, *self.MODELS)
+        self.assertNotIn("prices:", self.config.read_text())
+        self.init("--force", *URL, *self.MODELS, "--prices", "http://127.0.0.1:9/data.json")
+        self.assertEqual(self.shown()["llm"]["prices"]["url"], "http://127.0.0.1:9/data.json")
+        self.init("--force", *URL, *self.MODELS, "--prices", "daily")  # no node is started with it
+        for page in ("guides/llm-limits.md", "reference/warnings.md"):
+            self.assertIn(
+                self.shown()["llm"]["prices"]["url"], (pathlib.Path(__file__).parents[2] / "docs" / page).read_text()
+            )
+        self.assertIn("expected daily", self.kith("init", "--force", *URL, *self.MODELS, "--prices", "yes").stderr)
+
+    def test_replacing_a_file_with_too_few_flags_says_to_repeat_them(self):
+        self.assertNotIn("repeat all flags", self.kith("init", "--force", *URL).stderr)
+        self.init(*URL, *self.MODELS)
+        for words in (URL, [*URL, *self.MODELS[:2]]):
+            self.assertRegex(self.kith("init", "--force", *words).stderr, "(?s)is missing.*repeat all flags")
 
     def test_the_help_says_that_they_need_a_budget(self):
         self.assertIn("required with --models", " ".join(self.kith("init", "--help").stdout.split()))
@@ -437,6 +509,21 @@ class Company(InFolder):
         self.init("--force", "--ask", typed="\n".join(["company", URL[1], "", apps[1], "", apps[3], "", "", ""]))
         self.assertEqual(self.config.read_text(), of_flags)
 
+    def test_one_more_line_at_the_end_is_one_more_application_whatever_the_flags(self):
+        mail = ["--smtp", "127.0.0.1:9", "--mail-from", "login@example.test"]
+        models = ["--models", "lab=compatible,http://127.0.0.1:9/v1", "--budget", "5"]
+        for login in (OWN, [*OWN, *mail], GOOGLE):
+            for more in ([], ["--acme", AUTHORITY], models, Tools.STDIO, [*models, *Tools.STDIO], ["--nodes", "2"]):
+                with self.subTest(login=login, more=more):
+                    printed = self.init("--force", *login, *WIKI, *more, typed=f"{SECRET}\n" * 2)
+                    self.assertEqual("invite NAME --email ADDRESS --groups admin" in printed, mail[0] in login)
+                    file = min(self.folder.glob("*1.yaml")) if "--nodes" in more else self.config
+                    self.assertEqual(re.findall(r"(?m)^(\w+):", file.read_text())[-1], "apps")
+                    line = '  - { host: ci.example.test, upstream: "http://127.0.0.1:3000", allow: everyone }\n'
+                    file.write_text(file.read_text() + line)
+                    done = self.kith("validate", "-c", file)
+                    self.assertEqual(done.returncode, 0, done.stderr)
+
     def test_mail_takes_a_server_and_an_account_whose_password_is_a_reference(self):
         server = ["--smtp", "smtp.example.test:465"]
         self.init(*OWN, *server, "--smtp-user", "login@example.test")
@@ -476,6 +563,43 @@ class CurrentFolder(InFolder):
             done = self.kith("config", "show", *words, **variables)
             self.assertEqual(done.returncode, 0, done.stderr)
             self.assertNotIn('version: "local"', done.stdout)
+
+    def node_variables(self):
+        key = self.run_.path("key", "k" * 64, 0o600)
+        return [{"KITH_MASTER_KEY": key.read_text()}, {"KITH_MASTER_KEY_FILE": str(key)}]
+
+    def test_a_file_of_level_0_5_is_read_beside_a_master_key_if_it_is_trusted(self):
+        self.config.write_text('compatibility: "0.5"\nversion: local\n')
+        for mode, is_read in ((0o644, True), (0o666, False)):
+            self.config.chmod(mode)
+            for variables in self.node_variables():
+                done = self.kith("config", "show", **variables)
+                self.assertEqual(done.returncode, 0, done.stderr)
+                self.assertEqual('version: "local"' in done.stdout, is_read)
+                self.assertEqual("give -c kith.yaml" in done.stderr, not is_read)
+
+    def test_each_command_that_passes_over_the_file_for_a_master_key_says_so(self):
+        def notes(*words, **variables):
+            return self.kith(*words, **variables).stderr.count("./kith.yaml is not read")
+
+        for text in ("version: local\n", 'compatibility: "0.4"\n', "[broken"):
+            self.config.write_text(text)
+            for variables in self.node_variables():
+                done = self.kith("validate", "-o", "json", KITH_COMPATIBILITY="0.5", **variables)
+                self.assertTrue(json.loads(done.stdout)["valid"])
+                self.assertRegex(done.stderr, r"^kith: ./kith.yaml is not read.*give -c kith.yaml\n$")
+        for words in ([], ["run"], ["status"], ["config", "show"], ["admin", "budgets"], ["users", "list"]):
+            self.assertEqual(notes(*words, KITH_MASTER_KEY="too short to start a node"), 1, words)
+        for words in (["version"], ["keygen", "psk"], ["validate", "-c", "kith.yaml"], ["status", "--socket", "s"]):
+            self.assertEqual(notes(*words, **variables), 0, words)
+
+    def test_records_in_the_configuration_are_sent_to_kith_admin_apply(self):
+        for section in ("budgets", "model-pricing", "teams", "auth-keys", "mcp-keys"):
+            self.config.write_text(f"{section}: {{}}\n")
+            self.assertRegex(self.kith("validate").stdout, f'unknown key "{section}": .*`kith admin apply FILE`')
+        for text in ("workflows: {}\n", "http: {budgets: {}}\n"):
+            self.config.write_text(text)
+            self.assertRegex(self.kith("validate").stdout, r'unknown key "\w+", known here')
 
     def assert_needs_its_name(self):
         self.assertIn("give -c kith.yaml", self.kith("validate").stdout)

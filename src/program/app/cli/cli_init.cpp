@@ -124,7 +124,7 @@ class FirstSetup {
     const bool is_journey = is_init_journey(options_);
     plan_.is_full = !is_journey || plan_.is_spread || files_.size() > 1;
     if (is_journey) {
-      KITH_TRY_VOID(plan_journey());
+      if (const Result<void> planned = plan_journey(); !planned) return with_hint_at_flags(planned.error());
     } else if (own_users) {
       plan_own_users_alone(*own_users, plan_);
     }
@@ -176,6 +176,16 @@ class FirstSetup {
     return {};
   }
 
+  // Who replaces a file may expect the flags to change only what they name.
+  Error with_hint_at_flags(const Error& error) const {
+    const std::string& path = files_.front().path;
+    if (error.code() != Code::invalid || options_.asks || !options_.force || !shell_.files.exists(path) ||
+        is_unused_package_config(shell_, path))
+      return error;
+    return {Code::invalid, error.message() + "\n--force writes " + path +
+                               " from the flags alone, so repeat all flags of the earlier `kith init`."};
+  }
+
   Result<void> plan_journey() {
     KITH_TRY(InitValues values, journey_values(options_));
     KITH_TRY_VOID(secrets_.read());
@@ -183,6 +193,7 @@ class FirstSetup {
     KITH_TRY(const Journey journey, choose_journey(interview));
     KITH_TRY_VOID(journey.plan(interview, secrets_, plan_));
     if (plan_.is_full || plan_.has_database) secrets_.generate_node_keys();
+    secrets_.generate("kith.journal-key");  // every file has it, for its backups
     for (const FirstFile& file : plan_.other_files) KITH_TRY_VOID(check_free(file.path));
     return interview.finish();
   }
@@ -311,9 +322,10 @@ class FirstSetup {
              "kith.master-key.\n";
     std::vector<InitPlan::Step> steps = plan_.after_start;
     const std::string name = options_.first_admin.empty() ? "NAME" : shell_word(options_.first_admin);
+    const char* email = plan_.has_mail && name.find('@') == std::string::npos ? " --email ADDRESS" : "";
     if (plan_.has_own_users && (options_.first_admin.empty() || !is_running))
       steps.insert(steps.begin(),
-                   {"To add the first user:", "kith users invite " + name + " --groups admin"});
+                   {"To add the first user:", "kith users invite " + name + email + " --groups admin"});
     if (is_overridden() && !is_running)
       steps.insert(steps.begin(), {"The dashboard's revision overrides the new file until you run:",
                                    "kith config rollback 0"});

@@ -51,6 +51,7 @@ Result<void> plan_mail(Interview& interview, FirstSecrets& secrets, InitPlan& pl
   };
   KITH_TRY(const std::string server, interview.offer(kSmtpFlag, check_server));
   if (server.empty()) return {};
+  plan.has_mail = true;
   plan.blocks += "\nmail:\n  smtp: " + yaml_quoted(server) + "\n";
   KITH_TRY(const std::string user,
            interview.offer(kSmtpUserFlag, [](const std::string&) { return Result<void>(); }));

@@ -49,19 +49,14 @@ Result<void> plan_gateways(Interview& interview, FirstSecrets& secrets, InitPlan
   if (has_tools) {
     KITH_TRY(tools, plan_tools(interview, secrets, plan));
   }
-  const size_t site_start = plan.blocks.size();
-  KITH_TRY(const size_t app_count, plan_site(interview, secrets, plan, url, connector));
-  // The secrets are asked for last, but `apps` has to end the file.
-  const std::string site =
-      plan.blocks.substr(site_start) + (has_tools && app_count == 0 ? "apps:\n" : "") + tools;
-  plan.blocks.resize(site_start);
+  KITH_TRY_VOID(plan_site(interview, secrets, plan, url, connector));
+  plan.apps += tools;
   KITH_TRY_VOID(plan.has_own_users ? plan_mail(interview, secrets, plan)
                                    : plan_client_secret(interview, secrets, plan, connector));
   if (plan.has_models) {
     KITH_TRY(const std::string providers, models_setup()->plan_providers(interview, secrets, models));
     plan.blocks += providers;
   }
-  plan.blocks += site;
   return {};
 }
 

@@ -21,6 +21,7 @@ struct InitPlan {
   bool is_full = false;
   bool has_database = false;  // a short file gets the dashboard and the database too
   bool has_own_users = false;
+  bool has_mail = false;
   bool follows_revisions = false;  // the blocks have `source: cluster`
   bool has_clients = false;        // of Kith as an OpenID provider
   bool has_models = false;         // the blocks have `llm`
@@ -31,6 +32,7 @@ struct InitPlan {
   std::vector<std::string> admin_keys;  // likewise of `admin`
   bool has_insecure_cookie = false;
   std::string blocks;  // whole lines of YAML; "": a commented example
+  std::string apps;    // the entries of `apps`, as whole lines
   struct File {
     std::string path, text;
   };

@@ -114,8 +114,6 @@ class SitePlanner {
           "\nKith trusts the proxy, so the proxy has to set X-Forwarded-For, or append the client's "
           "address to it.\nIt must not pass on a client's own X-Forwarded-Host or X-Forwarded-Port.\n";
     }
-    // They come last, so that one more line at the end of the file is one more application.
-    if (app_count_ > 0) plan_.blocks += "apps:\n" + lines_;
     plan_.before_start += client_values_;
     if (app_count_ > 0)
       plan_.before_start +=
@@ -134,7 +132,7 @@ class SitePlanner {
   }
 
   void add_line(const std::string& keys) {
-    lines_ += "  - { " + keys + ", allow: everyone }\n";
+    plan_.apps += "  - { " + keys + ", allow: everyone }\n";
     ++app_count_;
   }
 
@@ -179,7 +177,7 @@ class SitePlanner {
   std::set<std::string> hosts_, clients_;
   std::set<int> upstream_ports_;  // on this machine
   std::vector<std::string> served_hosts_{url_.host}, asking_hosts_;
-  std::string lines_, client_values_, directory_;
+  std::string client_values_, directory_;
   size_t app_count_ = 0;
 };
 

@@ -29,7 +29,7 @@ Result<http::Url> parse_init_origin(std::string_view text);
 // Takes --url into the plan.
 Result<http::Url> plan_url(Interview& interview, InitPlan& plan);
 
-// Takes the other flags above but --provider. Appends `tls` and `apps` to the plan's blocks, and chooses the
+// Takes the other flags above but --provider. Adds `tls` and the applications to the plan, and chooses the
 // listener. `connector` is the name that no client may have. Returns the number of applications.
 Result<size_t> plan_site(Interview& interview, FirstSecrets& secrets, InitPlan& plan, const http::Url& url,
                          std::string_view connector);
