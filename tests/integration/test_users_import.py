@@ -189,6 +189,8 @@ class Importing(OwnTest, SharedClusterTest):
             (b"PK\x03\x04sheet", "save the sheet as CSV"),
             ("", "is empty"),
             ("just words\n", "expected Authelia's users file"),
+            ("Work Email;Team\nx@example.test;web\n", "username or email. The header has: Work Email, Team"),
+            ("ann,my secret word\n", "expected Authelia's users file"),
             ("username,email\n", "nobody to import"),
             ('username,name\nx,"open\n', "1:2: error: a quotation mark is not closed"),
             ("username,email,uidNumber\nTotal,,3006\n", "1:2: error: this looks like a row of sums"),

@@ -6,6 +6,7 @@ import json
 import re
 import socket
 
+from harness.admin import Api
 from harness.clock import ShiftedClock
 from harness.cluster import PASSWORD
 from harness.config_keys import run_changed
@@ -96,7 +97,21 @@ class ThreeNodes(MailTest, SharedClusterTest):
         self.flush("after-zoe")
         subjects = [one["Subject"].split(": ")[1] for one in self.smtp.of("zoe@example.test")]
         self.assertEqual(subjects, ["Set up your account", "Your password was reset", "New password"])
-        self.assertIs(self.invite("unreachable")["mailed"], False)
+        unreachable = self.invite("unreachable")
+        self.assertIs(unreachable["mailed"], False)
+        self.assertEqual(unreachable["warnings"], ["not mailed: the user has no address, which --email sets"])
+
+    def test_a_name_that_is_an_address_gets_the_invitation_unless_another_or_none_is_given(self):
+        self.assertIn("mailed to nina@example.test", self.kith("users", "invite", "nina@example.test"))
+        self.assertEqual(len(self.smtp.of("nina@example.test")), 1)
+        for name, given in (("noah@example.test", "other@example.test"), ("nora@example.test", "")):
+            self.assertEqual(self.invite(name, email=given)["email"], given)
+            self.assertEqual(self.smtp.of(name), [])
+
+    def test_the_sign_in_page_shows_the_way_for_a_lost_device_before_any_failure(self):
+        page = self.factor_browser().open(LOGIN_HOST + SECURITY)
+        self.assertRegex(page.text, r'<p class="aside"><a href="[^"]*">Lost your device\?</a></p>')
+        self.assertEqual(page.text.count("Lost your device?"), 1)
 
     def test_an_enrollment_link_is_mailed_to_an_own_user_alone(self):
         address = self.member("unprotected")
@@ -111,6 +126,7 @@ class ThreeNodes(MailTest, SharedClusterTest):
     def test_an_import_mails_those_without_a_password_once(self):
         rows = f"username,email,password\nnew,new@example.test,\nold,old@example.test,{BCRYPT}\n"
         file = self.run_.path("staff.csv", rows)
+        self.assertIn("would be sent by mail at once: 1", self.kith("users", "import", "--dry-run", file))
         self.assertIn("invitations sent by mail: 1", self.kith("users", "import", file))
         self.assertNotIn("by mail", self.kith("users", "import", file))
         [message] = self.smtp.of("new@example.test")
@@ -217,6 +233,54 @@ class ThreeNodes(MailTest, SharedClusterTest):
         page = finder.click(finder.open("/echo"), "Sign in with a passkey")
         finder.step(page, "recover", username="keyed", code=codes[0])
         self.assertIn("Recovery code used", self.smtp.wait_for("keyed@example.test", 3)["Subject"])
+
+
+class LostPasskeys(MailTest, SharedClusterTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.smtp, cls.cluster_options = None, {"customize": cls.customize}
+        super().setUpClass()
+
+    @classmethod
+    def customize(cls, config, node):
+        ThreeNodes.customize.__func__(cls, config, node)
+        config["connectors"][0]["ownUsers"] = {"origin": LOGIN_HOST}
+        config["pages"] = {"siteName": "Corp"}
+
+    def accept(self, link, **form):
+        browser = FactorBrowser(ORIGIN, [self.cluster.a.address])
+        self.addCleanup(browser.close)
+        return browser, browser.follow(browser.request("POST", link, form, {"Origin": LOGIN_HOST}))
+
+    def with_passkey_alone(self, name):
+        browser, page = self.accept(self.invite(name, email=f"{name}@example.test")["link"], passkey="1")
+        browser.step(browser.present(page, Passkey(self.run_)))
+
+    def mail_with(self, name, link):
+        [message] = [one for one in self.smtp.of(f"{name}@example.test") if link in one.get_content()]
+        return message
+
+    def test_a_reset_of_the_only_way_in_mails_a_link_and_leaves_one_that_works(self):
+        self.with_passkey_alone("pia")
+        token = self.api().call("POST", "/tokens", {"name": "desk", "role": "operator"})["value"]
+        operator = Api(self.cluster.a.http_port, token)
+        self.assertEqual(operator.send("POST", "/users/pia/reset-factors").status, 403)
+        printed = self.kith("users", "reset-factors", "pia")
+        self.assertIn("mailed to pia@example.test", printed)
+        [link] = re.findall(r"http\S+", printed)
+        self.assertEqual(self.mail_with("pia", link)["Subject"], "Corp: Your passkeys were reset")
+        self.assertNotIn("link", self.api().call("POST", "/users/pia/reset-factors"))
+        self.accept(link, password=NEW, again=NEW)
+        self.assertTrue(self.subject_of("pia", NEW, node=0))
+        self.assertNotIn("link", self.api().call("POST", "/users/pia/reset-factors"))
+
+    def test_a_disabled_user_gets_no_link_with_a_reset_of_factors_and_later_no_welcome(self):
+        self.with_passkey_alone("pat")
+        self.kith("users", "disable", "pat")
+        self.assertNotIn("link", self.api().call("POST", "/users/pat/reset-factors"))
+        self.kith("users", "enable", "pat")
+        link = self.api().call("POST", "/own-users/pat/reset")["link"]
+        self.assertEqual(self.mail_with("pat", link)["Subject"], "Corp: Your password was reset")
 
 
 class OneNode(MailTest):

@@ -81,9 +81,17 @@ class AtLevel05(Refusing, SharedClusterTest):
             self.assertEqual(self.api().send("POST", "/own-users", {"username": name}).status, status, ascii(name))
         self.assertEqual(self.subject_of("ZOE\u0308"), user["subject"])
 
+    def test_without_mail_a_name_gives_no_address(self):
+        user = self.invite("plain@example.test")
+        self.assertEqual((user["email"], user.get("warnings")), ("", None))
+
     def test_a_user_is_invited_until_the_first_way_in(self):
         def is_invited():
-            return "invited" in self.kith("users", "list", "--search", "newbie")
+            is_shown = "invited" in self.kith("users", "list", "--search", "newbie")
+            self.assertEqual("newbie" in self.kith("users", "list", "--status", "invited"), is_shown)
+            refusal = self.api().send("POST", "/own-users", {"username": "newbie"})
+            self.assertEqual((refusal.status, "kith users reset-password newbie" in str(refusal.body)), (409, is_shown))
+            return is_shown
 
         user = self.invite("newbie")
         self.assertTrue(user["invited"])

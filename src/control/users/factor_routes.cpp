@@ -9,7 +9,7 @@
 #include "identity/own_users.h"
 #include "users/agreed_time.h"
 #include "users/factor_rows.h"
-#include "users/own/own_directory.h"
+#include "users/own/own_service.h"
 #include "users/user_admin.h"
 
 namespace kith::users {
@@ -53,7 +53,8 @@ runtime::Task<admin::ControlReply> UserAdmin::change_factors(admin::ControlReque
   const Result<Target> target = co_await std::move(finding);
   if (!target && !resets && named.empty() && target.error().code() == Code::not_found)
     co_return admin::control_failure(
-        404, target.error().message() + "; for somebody who has never logged in, name the connector");
+        404, target.error().message() +
+                 "; for somebody who has never logged in, name the connector (--connector NAME)");
   if (!target) co_return admin::failure_of(target.error());
   const UserRecord& user = target->user;
   const std::shared_ptr<const gateway::Routes> routes = parts_.routes();
@@ -71,13 +72,10 @@ runtime::Task<admin::ControlReply> UserAdmin::change_factors(admin::ControlReque
   const auto* own = routes->stores->service<identity::OwnUsers>();
   json::array warnings = array_at(reply.body, "warnings");
   const bool lacks_password = own != nullptr && own->lacks_password(user.connector, user.subject);
-  if (lacks_password)
-    warnings.emplace_back(
-        "this user has no password, and needs the link of an invitation: kith users reset-password makes "
-        "one");
   if (const size_t keys = resets ? keys_made_by(user).size() : 0; keys > 0)
     warnings.emplace_back("keys that this person made and that still work: " + std::to_string(keys));
-  for (const Factor& factor : rows.list(change.owner).value_or(identity::Factors())) {
+  const identity::Factors held = rows.list(change.owner).value_or(identity::Factors());
+  for (const Factor& factor : held) {
     if (factor.kind == Factor::Kind::enrollment_link) change.removed.push_back(factor.id);
     if (!resets && factor.is_authenticator() && factor.kind != Factor::Kind::elsewhere)
       co_return admin::control_failure(409,
@@ -111,6 +109,23 @@ runtime::Task<admin::ControlReply> UserAdmin::change_factors(admin::ControlReque
     if (!sent)
       warnings.emplace_back("no mail was sent, so pass the link on yourself: " + sent.error().message());
   }
+  // The link opens the account, so only who may reset a password gets one.
+  auto* own_service = routes->stores->service<OwnService>();
+  if (resets && lacks_password && identity::has_authenticator(held) && own_service != nullptr &&
+      request.caller.role == admin::Role::admin && request.caller.team.empty()) {
+    auto linking = own_service->replace_passkeys(user_key(user.connector, user.subject), request.caller);
+    const admin::ControlReply linked = co_await std::move(linking);
+    for (const char* field : {"link", "link_expires_at", "mailed"})
+      if (const json::value* value = linked.body.if_contains(field)) reply.body[field] = *value;
+    for (const json::value& warning : array_at(linked.body, "warnings")) warnings.push_back(warning);
+  }
+  if (lacks_password)
+    warnings.emplace(warnings.begin(),
+                     reply.body.contains("link")
+                         ? "this user has no password, and needs the new link: kith users reset-password "
+                           "makes another"
+                         : "this user has no password, and needs the link of an invitation: kith users "
+                           "reset-password makes one");
   if (!warnings.empty()) reply.body["warnings"] = std::move(warnings);
   confirmation->add_to(reply.body);
   co_return reply;

@@ -327,10 +327,13 @@ runtime::Task<Result<UserAdmin::Target>> UserAdmin::find_target(std::string user
   }
   if (!takes_unknown || connector.empty()) {
     const char* hint =
-        takes_unknown ? "; to disable somebody who has never logged in, name the connector" : "";
+        takes_unknown ? "; to disable somebody who has never logged in, name the connector (--connector NAME)"
+                      : "";
     if (parts_.store.border() != nullptr)
-      hint = takes_unknown ? " in this region; to disable the name in all regions, name the connector"
-                           : " in this region";
+      hint =
+          takes_unknown
+              ? " in this region; to disable the name in all regions, name the connector (--connector NAME)"
+              : " in this region";
     co_return Error(Code::not_found, "there is no user " + printable(user) + hint, Side::client);
   }
   if (parts_.ways_to(connector).empty())

@@ -35,6 +35,13 @@ bool has_text(const UserRecord& user, const std::string& folded) {
       [&folded](const std::string* text) { return fold_case(*text).find(folded) != std::string::npos; });
 }
 
+// Those who have yet to accept an invitation have the status `active`, and the command shows them as invited.
+bool has_status(const json::object& view, std::string_view wanted) {
+  const std::string_view status = find_string(view, "status");
+  return wanted == "invited" ? status == "active" && find_bool(view, "invited").value_or(false)
+                             : status == wanted;
+}
+
 // Returns the disables of the user's subject or, if there are none, those of their name or address. Another
 // region has no record of the user, and so disables the name or the address that it was given.
 std::vector<DisabledUsers::Entry> blocks_on(const UserRecord& user, const DisabledUsers& disabled) {
@@ -226,8 +233,8 @@ runtime::Task<admin::ControlReply> UserAdmin::list(admin::ControlRequest request
   const std::string wanted(request.get("status")), scim(request.get("scim")),
       connector(request.get("connector"));
   if (!wanted.empty() && wanted != "active" && wanted != "disabled" && wanted != "gone" &&
-      wanted != "provisioned")
-    co_return admin::control_failure(400, "status: active, disabled, gone or provisioned");
+      wanted != "provisioned" && wanted != "invited")
+    co_return admin::control_failure(400, "status: active, disabled, gone, provisioned or invited");
   if (!scim.empty() && scim != "matched" && scim != "missing")
     co_return admin::control_failure(400, "scim: matched or missing");
   const std::string search = fold_case(request.get("search"));
@@ -252,8 +259,7 @@ runtime::Task<admin::ControlReply> UserAdmin::list(admin::ControlRequest request
     const json::object view =
         wanted.empty() && scim.empty() && invited.empty() ? json::object() : view_of(user);
     if (!invited.empty() && find_bool(view, "invited").value_or(false) != (invited == "true")) return;
-    if ((wanted.empty() || find_string(view, "status") == wanted) &&
-        (scim.empty() || find_string(view, "scim") == scim))
+    if ((wanted.empty() || has_status(view, wanted)) && (scim.empty() || find_string(view, "scim") == scim))
       add(user, nullptr);
   };
   Visitor collect = [&](const UserRecord& user) {

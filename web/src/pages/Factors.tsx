@@ -16,7 +16,14 @@ export interface Factor {
   may_be_cloned?: boolean;
 }
 
-type Reply = Confirmation & { url?: string; expires_at: string; mailed?: boolean; warnings?: string[] };
+type Reply = Confirmation & {
+  url?: string;
+  expires_at: string;
+  link?: string;
+  link_expires_at?: string;
+  mailed?: boolean;
+  warnings?: string[];
+};
 
 const KINDS: Record<string, string> = {
   passkey: "Passkey",
@@ -79,12 +86,12 @@ export function FactorsCard({ id, factors, onChange }: { id: string; factors: Fa
         empty="None."
       />
       {isEnrolled && <small>{plural(factors.length - listed.length, "recovery code")} left.</small>}
-      {reply?.url && (
-        <Modal title="Enrollment link" onClose={() => setReply(undefined)}>
+      {(reply?.link || reply?.url) && (
+        <Modal title={reply.link ? "Link to sign in again" : "Enrollment link"} onClose={() => setReply(undefined)}>
           <label className="field">
             {reply.mailed ? "Kith has mailed it to the user." : "Pass it on to the user."} It works once, and ends{" "}
-            {relative(reply.expires_at)}.
-            <input readOnly value={reply.url} onFocus={(event) => event.target.select()} />
+            {relative(reply.link_expires_at ?? reply.expires_at)}.
+            <input readOnly value={reply.link ?? reply.url} onFocus={(event) => event.target.select()} />
           </label>
         </Modal>
       )}

@@ -6,6 +6,7 @@ const ACTIONS: Record<string, string> = {
   "own_user.created": "User added",
   "own_user.updated": "User edited",
   "own_user.reset": "Password reset",
+  "own_user.link_made": "Link to sign in again made",
   "own_user.link_used": "Invitation or reset link used",
   "own_user.password_changed": "Password changed",
   "own_user.password_recovered": "Forgotten password replaced",

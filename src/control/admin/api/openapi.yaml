@@ -435,7 +435,7 @@ paths:
       x-role: viewer
       parameters:
         - {name: search, in: query, schema: {type: string}}
-        - {name: status, in: query, schema: {type: string, enum: [active, disabled, gone, provisioned]}}
+        - {name: status, in: query, schema: {type: string, enum: [active, disabled, gone, provisioned, invited]}}
         - {name: provisioned, in: query, description: "Includes provisioned users whatever `scim.listProvisioned` says.", schema: {type: boolean}}
         - {name: group, in: query, description: "The whole name, in any case.", schema: {type: string}}
         - {name: factor, in: query, description: "Users who could have a second factor and have none. `factors` counts each user's.", schema: {type: string, enum: [missing]}}
@@ -492,7 +492,7 @@ paths:
   /users/{id}/reset-factors:
     post:
       operationId: resetUserFactors
-      summary: Removes a user's second factors, and ends the logins and keys that came of them.
+      summary: Removes a user's second factors, and ends the logins and keys that came of them. A user without a password gets a new `link`.
       x-role: admin
       parameters:
         - $ref: "#/components/parameters/Id"

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/in_words.h"
 #include "base/text.h"
 #include "users/import/files.h"
 
@@ -11,7 +12,7 @@ namespace kith::users {
 namespace {
 
 constexpr size_t kRowsAboveHeader = 20, kMaxCsvColumns = 1000;
-constexpr std::string_view kClaimColumn = "claims.";
+constexpr std::string_view kClaimColumn = "claims.", kCsvSeparators = ",;\t|";
 
 // The fields, and their titles in lower case without anything but letters.
 constexpr std::pair<std::string_view, std::string_view> kColumnTitles[] = {
@@ -109,7 +110,7 @@ struct CsvHeader {
 // The row near the top, and the separator, that give the most known columns.
 std::optional<CsvHeader> find_csv_header(std::string_view text) {
   std::optional<CsvHeader> best;
-  for (const char separator : {',', ';', '\t', '|'}) {
+  for (const char separator : kCsvSeparators) {
     CsvRows rows(text, separator);
     for (size_t i = 0; i < kRowsAboveHeader; ++i) {
       std::optional<CsvRow> row = rows.next();
@@ -194,6 +195,24 @@ Result<json::object> user_in_row(const CsvHeader& header, const CsvRow& row) {
 }
 
 }  // namespace
+
+// A row of data may have a password, so only a row of plain words with a telling one among them is quoted.
+std::string titles_in_csv(std::string_view text) {
+  const auto is_plain = [](const std::string& cell) {
+    return std::ranges::none_of(cell, [](char c) { return is_digit(c) || c == '@' || c == '$' || c == ':'; });
+  };
+  const auto is_telling = [](const std::string& cell) {
+    const std::string title = lower(cell);
+    return title.ends_with("mail") || title.ends_with("name") || title.ends_with("address");
+  };
+  std::vector<std::string> titles;
+  for (const char separator : kCsvSeparators) {
+    const std::optional<CsvRow> row = CsvRows(text, separator).next();
+    if (row && row->cells.size() > titles.size()) titles = row->cells;
+  }
+  if (!std::ranges::all_of(titles, is_plain) || std::ranges::none_of(titles, is_telling)) return "";
+  return printable(joined(titles), 300);
+}
 
 bool read_users_csv(const ImportFile& file) {
   std::optional<CsvHeader> header = find_csv_header(file.text);

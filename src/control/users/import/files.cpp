@@ -93,10 +93,12 @@ void read_import_file(const std::string& name, std::string_view bytes, ImportInp
   if (text.find('\0') != std::string::npos)
     return input.problems.error(name, "the file has zero bytes, so it is not text in UTF-8 or UTF-16");
   const ImportFile file{name, text, input};
-  if (!read_authelia_file(file) && !read_users_csv(file) && !read_htpasswd(file))
-    input.problems.error(name,
-                         "expected Authelia's users file or one of its exports in YAML, an htpasswd file, or "
-                         "CSV whose header has a column username or email");
+  if (read_authelia_file(file) || read_users_csv(file) || read_htpasswd(file)) return;
+  if (const std::string titles = titles_in_csv(text); !titles.empty())
+    return input.problems.error(name, "rename one column to username or email. The header has: " + titles);
+  input.problems.error(name,
+                       "expected Authelia's users file or one of its exports in YAML, an htpasswd file, or "
+                       "CSV whose header has a column username or email");
 }
 
 }  // namespace kith::users

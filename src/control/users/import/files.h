@@ -42,6 +42,8 @@ struct ImportFile {
 // These return false, and add nothing, if the file is not of their format.
 bool read_authelia_file(const ImportFile& file);
 bool read_users_csv(const ImportFile& file);
+// The titles in a header that lacks the columns which read_users_csv() needs. "": there seems to be none.
+std::string titles_in_csv(std::string_view text);
 
 // Without blanks at its ends, including those that come along from a web page.
 std::string_view trim_cell(std::string_view text);

@@ -22,6 +22,8 @@ constexpr size_t kMaxImportEntries = 10 * kMaxOwnUsers;
 constexpr size_t kImportMailFailures = 3;
 constexpr Duration kImportMailsFor = 4min;  // the command waits for ten
 
+bool gets_link(const Arrival& arrival) { return arrival.password_hash.empty() && !arrival.is_disabled; }
+
 bool needs_release_0_5(const Arrival& arrival, const ImportVerdict& verdict) {
   const OwnUser& user = verdict.user;
   return std::ranges::count(verdict.factors, identity::Factor::Kind::passkey, &identity::Factor::kind) > 0 ||
@@ -73,6 +75,7 @@ class OwnService::Import {
                         {"problems", problems_.list()},
                         {"invitations", std::move(invitations_)}};
     if (is_applied) confirmation_.add_to(report);
+    if (!is_applied) report["to_mail"] = to_mail_;
     co_return report;
   }
 
@@ -125,6 +128,9 @@ class OwnService::Import {
       const ImportVerdict verdict = judge.judge(arrival);
       if (verdict.act == ImportAct::keep) ++existing_;
       if (verdict.act == ImportAct::create) ++created_;
+      if (verdict.act == ImportAct::create && gets_link(arrival) && !arrival.user.email.empty() &&
+          service_.mailer().is_configured())
+        ++to_mail_;
       if (verdict.act == ImportAct::create && gives_roles) note_gained_role(parts_, arrival, roles_);
       for (const identity::Factor& factor : verdict.factors)
         ++(factor.kind == identity::Factor::Kind::totp ? apps_ : passkeys_);
@@ -177,7 +183,7 @@ class OwnService::Import {
     if (!is_new) return;
     change.versions.push_back(directory.profile_row(user, now));
     change.versions.push_back(directory.password_row(user.key(), arrival.password_hash, now));
-    if (arrival.password_hash.empty() && !arrival.is_disabled) service_.add_link(*settings_, change);
+    if (gets_link(arrival)) service_.add_link(*settings_, change);
   }
 
   runtime::Task<void> write(std::vector<Change> changes) {
@@ -242,7 +248,7 @@ class OwnService::Import {
   const Settings* settings_ = nullptr;
   ImportProblems problems_;
   Arrivals arrivals_{problems_};
-  size_t created_ = 0, existing_ = 0, apps_ = 0, passkeys_ = 0;
+  size_t created_ = 0, existing_ = 0, apps_ = 0, passkeys_ = 0, to_mail_ = 0;
   json::array roles_, invitations_;
   std::vector<Change> invited_;
   std::vector<identity::Identity> with_passkeys_;  // of the present batch

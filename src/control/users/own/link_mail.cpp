@@ -24,6 +24,12 @@ std::optional<gateway::Mail> OwnService::mail_with_link(const Change& change) co
       .link = change.link,
       .facts = {{"Username:", user.username}, {"Valid until:", gateway::time_in_mail(link->expires)}},
       .closing = "Do not pass this message on. Whoever has the link can take your account."};
+  if (change.replaces_passkeys) {
+    mail.subject = "Your passkeys were reset";
+    mail.lead =
+        "An administrator has reset your passkeys. Choose how you will sign in at this link, which works "
+        "once.";
+  }
   if (!link->is_invitation) return mail;
   mail.kind = "invitation";
   mail.subject = "Set up your account";

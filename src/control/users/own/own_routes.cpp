@@ -11,9 +11,11 @@
 #include "crypto/hash.h"
 #include "crypto/imported_hash.h"
 #include "gateway/config.h"
+#include "gateway/mail/config.h"
 #include "identity/factors/store.h"
 #include "users/agreed_time.h"
 #include "users/extensions.h"
+#include "users/factor_rows.h"
 #include "users/import/files.h"
 #include "users/own/clashes.h"
 #include "users/own/own_service.h"
@@ -196,7 +198,8 @@ void OwnService::add_warnings(metrics::Warnings& out) const {
 bool OwnService::is_invited(const OwnUser& user) const {
   if (const std::optional<OwnLink> link = directory_.link(user.key())) return link->is_invitation;
   return directory_.password_hash(user.key()).empty() &&
-         !parts_.records.factors()->is_enrolled(user.to_identity());
+         !parts_.records.factors()->is_enrolled(user.to_identity()) &&
+         !parts_.records.factor_rows()->has_lost_a_factor(user.key());
 }
 
 json::object OwnService::view_of(const OwnUser& user) const {
@@ -311,7 +314,8 @@ void OwnService::add_link(const Settings& settings, Change& change) {
       now + std::chrono::duration_cast<std::chrono::milliseconds>(settings.own_users->link_lifetime);
   const OwnLink link{.hash = hash_of_token(token),
                      .expires = expires,
-                     .is_invitation = !directory_.by_key(change.user.key()) || is_invited(change.user)};
+                     .is_invitation = !change.replaces_passkeys &&
+                                      (!directory_.by_key(change.user.key()) || is_invited(change.user))};
   change.versions.push_back(directory_.link_row(change.user.key(), link, now));
   change.link =
       gateway::password_page_url(http::parse_url(settings.own_users->origin)->origin()) + "?token=" + token;
@@ -324,13 +328,25 @@ Result<OwnService::Change> OwnService::plan_creation(const admin::ControlRequest
   KITH_TRY(const json::object given, fields_in_body(request.body));
   KITH_TRY_VOID(read_own_user(given, user, &hash));
   KITH_TRY(const Settings* settings, settings_for_change(user.connector));
+  // The address counts as verified, and release 0.4.0, which has no `mail`, gives such a user none.
+  if (!given.contains("email") && mailer().is_configured() && gateway::is_mail_address(user.username))
+    user.email = user.username;
   KITH_TRY_VOID(check_room(1));
   if (!user.subject.empty() || user.has_fields_of_0_5())
     KITH_TRY_VOID(check_release("a subject, a given or family name, or claims"));
   if (crypto::is_imported_kind(hash)) KITH_TRY_VOID(check_release("this kind of password hash"));
   user.connector = settings->name;
   give_subject(user);
-  KITH_TRY(change.warnings, check_clashes(*settings, user, OwnUser()));
+  Result<std::vector<std::string>> warnings = check_clashes(*settings, user, OwnUser());
+  if (!warnings) {
+    const std::optional<OwnUser> holder = directory_.by_name(user.connector, user.username);
+    if (!holder || !is_invited(*holder) || warnings.error().code() != Code::conflict) return warnings.error();
+    return Error(Code::conflict,
+                 warnings.error().message() + ". To renew that invitation, run kith users reset-password " +
+                     printable(holder->username),
+                 Side::client);
+  }
+  change.warnings = std::move(*warnings);
   const WallTime now = parts_.loop.wall_now();
   change.versions = {directory_.profile_row(user, now), directory_.password_row(user.key(), hash, now)};
   if (hash.empty()) add_link(*settings, change);
@@ -368,6 +384,21 @@ Result<OwnService::Change> OwnService::plan_reset(const admin::ControlRequest& r
   return change;
 }
 
+runtime::Task<admin::ControlReply> OwnService::replace_passkeys(std::string key, admin::Caller caller) {
+  const std::optional<OwnUser> user = directory_.by_key(key);
+  if (!user || !directory_.password_hash(key).empty()) co_return admin::ControlReply();
+  const Result<const Settings*> settings = settings_for_change(user->connector);
+  const json::object view = view_of(*user);
+  // A link that still works may have been passed on, and one for a disabled user would never work.
+  const std::string_view status = find_string(view, "status");
+  if (!settings || status == "invited" || status == "disabled") co_return admin::ControlReply();
+  Change change{*user, std::move(caller), "own_user.link_made"};
+  change.replaces_passkeys = true;
+  add_link(**settings, change);
+  auto applying = apply(std::move(change), 200);
+  co_return co_await std::move(applying);
+}
+
 runtime::Task<admin::ControlReply> OwnService::apply(Result<Change> change, int status) {
   if (!change) co_return admin::failure_of(change.error());
   // Writes the user record now, so that the user can be listed, disabled and erased before the first login.
@@ -403,6 +434,8 @@ runtime::Task<admin::ControlReply> OwnService::apply(Result<Change> change, int 
     const Result<bool> mailed = co_await mail_link(*change);
     reply.body["mailed"] = mailed.value_or(false);
     if (!mailed) warnings.emplace_back(mailed.error().message());
+    if (mailer().is_configured() && change->user.email.empty())
+      warnings.emplace_back("not mailed: the user has no address, which --email sets");
   }
   if (!warnings.empty()) reply.body["warnings"] = std::move(warnings);
   confirmation.add_to(reply.body);

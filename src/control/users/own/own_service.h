@@ -48,6 +48,9 @@ class OwnService final : public part::Part, public gateway::PasswordPages, publi
   // Whether every node ends a link when it saves the user's first factor. Release 0.4.0 does not. From any
   // loop.
   runtime::Task<bool> ends_links_with_factors(runtime::Loop& here) const;
+  // After a reset of the factors, makes and mails a link for a user who has no other way in. The reply is as
+  // that of a password's reset, or empty if no link was made. The caller must be one who may reset passwords.
+  runtime::Task<admin::ControlReply> replace_passkeys(std::string key, admin::Caller caller);
 
  private:
   using Settings = identity::LocalConnectorConfig;
@@ -58,6 +61,7 @@ class OwnService final : public part::Part, public gateway::PasswordPages, publi
     std::vector<rows::RowPtr> versions{};
     std::string link{};
     std::vector<std::string> warnings{};
+    bool replaces_passkeys = false;
   };
 
   class Import;  // import/route.cpp

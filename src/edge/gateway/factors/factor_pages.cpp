@@ -99,10 +99,14 @@ class FactorMarkup {
   // The script stops using the form a minute before its ceremony ends.
   std::string offer(const std::string& link) const {
     const auto lasts = std::chrono::milliseconds(kCeremonyLasts - 1min);
+    const std::string lost = "<a href=\"" + escape_html(link) + "\">Lost your device?</a>";
+    // Who has a password needs the link only to be told so after a failure.
+    const bool is_shown = may_lack_password();
     return passkey_form(
-        "passkey", request_options(true), identity::hidden_html(kRememberField, ""),
+        "passkey", request_options(true),
+        identity::hidden_html(kRememberField, "") + (is_shown ? R"(<p class="aside">)" + lost + "</p>" : ""),
         " data-link=\"" + escape_html(link) + "\" data-lasts=\"" + std::to_string(lasts.count()) + "\"",
-        " <a href=\"" + escape_html(link) + "\">Lost your device?</a>");
+        is_shown ? "" : " " + lost);
   }
 
  private:
@@ -195,16 +199,19 @@ class FactorMarkup {
   }
 
   // Only own users can be without a password.
-  std::string recover() const {
+  bool may_lack_password() const {
     const auto has_own_users = [](const identity::ConnectorSettings* provider) {
       const auto* local = dynamic_cast<const identity::LocalConnectorConfig*>(provider);
       return local != nullptr && local->own_users;
     };
+    const auto& connectors = context_.routes.config.connectors;
+    return std::ranges::any_of(identity::providers_of(connectors, ceremony_.user.connector), has_own_users);
+  }
+
+  std::string recover() const {
     std::string html = page_.has_tried_recovery ? "<details open>" : "<details>";
     html += R"(<summary>Lost your device?</summary><p id="lost">)";
-    const auto& connectors = context_.routes.config.connectors;
-    if (std::ranges::none_of(identity::providers_of(connectors, ceremony_.user.connector), has_own_users))
-      return html + "Sign in the usual way, and use a recovery code.</p></details>\n";
+    if (!may_lack_password()) return html + "Sign in the usual way, and use a recovery code.</p></details>\n";
     const std::string name = field(
         "username", "Username",
         R"(name="username" autocomplete="username" autocapitalize="none" spellcheck="false" maxlength="256" required)");

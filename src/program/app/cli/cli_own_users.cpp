@@ -1,4 +1,6 @@
 // `kith users invite`, `import`, `edit` and `reset-password` (docs/guides/own-users.md).
+#include "app/cli/cli_own_users.h"
+
 #include <boost/json/serialize.hpp>
 
 #include "app/cli/cli_node.h"
@@ -60,6 +62,8 @@ void print_import(const json::object& report, std::ostream& out) {
     if (until.empty()) until = cell(invitation, "link_expires_at");
   }
   if (mailed_count > 0) out << "invitations sent by mail: " << mailed_count << '\n';
+  if (!is_applied && find_uint(report, "to_mail").value_or(0) > 0)
+    out << "invitations that would be sent by mail at once: " << cell(report, "to_mail") << '\n';
   if (!links.empty())
     out << "These users have no password. Pass their links on, which work once, until " << until << ":\n"
         << links.text("  ");
@@ -69,6 +73,12 @@ void print_import(const json::object& report, std::ostream& out) {
 }
 
 }  // namespace
+
+std::string words_of_link(const json::object& user) {
+  return (is_true(user, "mailed") ? "This link was mailed to " + cell(user, "email") : "Pass this link on") +
+         ". It works once, until " + cell(user, "link_expires_at") + ":\n" +
+         std::string(find_string(user, "link")) + "\n";
+}
 
 int NodeCommands::import_users() {
   users::ImportInput input;
@@ -149,11 +159,7 @@ int NodeCommands::change_own_user(const std::string& action) {
   if (action == "invite") done = cell(user, "status");
   shell_.out << done << ": " << cell(user, "username") << " at " << cell(user, "connector") << " ("
              << cell(user, "id") << ")\n";
-  if (user.contains("link"))
-    shell_.out << (is_true(user, "mailed") ? "This link was mailed to " + cell(user, "email")
-                                           : "Pass this link on")
-               << ". It works once, until " << cell(user, "link_expires_at") << ":\n"
-               << find_string(user, "link") << '\n';
+  if (user.contains("link")) shell_.out << words_of_link(user);
   return confirmed(user);
 }
 

@@ -3,6 +3,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "app/cli/cli_node.h"
+#include "app/cli/cli_own_users.h"
 #include "app/cli/cli_table.h"
 #include "http/message.h"
 
@@ -163,8 +164,11 @@ int NodeCommands::change_user(const std::string& action) {
                  << cell(*body, "username") << " at " << cell(*body, "connector") << " (" << cell(*body, "id")
                  << ")\n"
                  << remains_of(*body);
+    if (body->contains("link")) shell_.out << words_of_link(*body);
+    if (body->contains("link") && body->contains("url")) shell_.out << "The enrollment link:\n";
     if (body->contains("url")) shell_.out << find_string(*body, "url") << '\n';
-    if (is_true(*body, "mailed")) shell_.err << "This link was mailed to the user.\n";
+    if (is_true(*body, "mailed") && !body->contains("link"))
+      shell_.err << "This link was mailed to the user.\n";
   }
   print_warnings_of(*body, shell_.err);
   if (options_.everything && !body->contains("made_keys")) {

@@ -211,6 +211,7 @@ void Node::offer_services(state::Stores& stores) {
   services[typeid(gateway::Mailer)] = static_cast<gateway::Mailer*>(&*users_->outbox);
   services[typeid(gateway::PasswordPages)] = static_cast<gateway::PasswordPages*>(&*users_->own);
   services[typeid(gateway::AccountSection)] = static_cast<gateway::AccountSection*>(&*users_->own);
+  services[typeid(users::OwnService)] = &*users_->own;
   services[typeid(identity::Users)] = static_cast<identity::Users*>(&users_->records);
   services[typeid(admin::KnownUsers)] = static_cast<admin::KnownUsers*>(&users_->records);
   services[typeid(users::UserControl)] = static_cast<users::UserControl*>(&*users_->control);
