@@ -3,7 +3,7 @@ compatibility: "0.5"
 url: https://login.example.test # register https://login.example.test/oidc/callback at the provider
 
 http:
-  address: 127.0.0.1:9080
+  address: 127.0.0.1:8080
   trustedProxies: [127.0.0.1] # only these may say which URL a request is for
 
 connectors:
@@ -11,7 +11,7 @@ connectors:
     type: oidc
     oidcWellKnownURL: https://idp.example.test/.well-known/openid-configuration
     oauthClientID: kith
-    oauthClientSecret: <client-secret> # put "client-secret: VALUE" into secrets.yaml, beside this file
+    oauthClientSecret: <client-secret> # secrets.yaml (mode 0600) beside this file has "secrets: { client-secret: VALUE }"
 
 apps:
   - { type: forwardAuth, host: app.example.test, allow: everyone }

@@ -13,7 +13,7 @@ http:
   middlewares:
     kith:
       forwardAuth:
-        address: http://127.0.0.1:9080/.kith/auth
+        address: http://127.0.0.1:8080/.kith/auth
         trustForwardHeader: false
         preserveLocationHeader: true # else a local redirect is made one to the address above
         authResponseHeaders: [Remote-User, Remote-Name, Remote-Email, Remote-Groups]
@@ -29,7 +29,7 @@ http:
   services:
     app:
       loadBalancer:
-        servers: [{ url: "http://127.0.0.1:8080" }]
+        servers: [{ url: "http://127.0.0.1:8000" }]
     kith:
       loadBalancer:
-        servers: [{ url: "http://127.0.0.1:9080" }]
+        servers: [{ url: "http://127.0.0.1:8080" }]

@@ -20,7 +20,7 @@ CADDY = """\
 
 def _with_addresses(scene, text):
     application = scene.upstream.url.removeprefix("http://")
-    return replaced(text, {"127.0.0.1:9080": f"127.0.0.1:{scene.kith_port}", "127.0.0.1:8080": application})
+    return replaced(text, {"127.0.0.1:8080": f"127.0.0.1:{scene.kith_port}", "127.0.0.1:8000": application})
 
 
 def nginx(scene, text):

@@ -151,7 +151,7 @@ class BehindProxy(Site):
     @classmethod
     def prepare(cls):
         cls.start_upstream()
-        addresses = {":9080": f":{cls.kith_port}", "https://idp.example.test": f"http://127.0.0.1:{cls.idp_port}"}
+        addresses = {":8080": f":{cls.kith_port}", "https://idp.example.test": f"http://127.0.0.1:{cls.idp_port}"}
         config = replaced((EXAMPLES / "kith.yaml").read_text(), addresses)
         config += f"  - {{ type: forwardAuth, host: {cls.second}, allow: everyone }}\n{cls.more}"
         cls.secrets["client-secret"] = SECRET

@@ -94,14 +94,14 @@ class JupyterLabByForwardAuth(JupyterLab, RecipeTest):
 
     @classmethod
     def start_front(cls, address):
-        folder, kith = ROOT / "examples" / "forward-auth", {"127.0.0.1:9080": f"127.0.0.1:{cls.kith_port}"}
+        folder, kith = ROOT / "examples" / "forward-auth", {"127.0.0.1:8080": f"127.0.0.1:{cls.kith_port}"}
         changes = {**kith, "https://idp.example.test": f"http://127.0.0.1:{cls.idp_port}"}
         changes["type: forwardAuth,"] = "type: forwardAuth, ambiguousPaths: true,"
         config = replaced((folder / "kith.yaml").read_text(), changes)
         cls.secrets["client-secret"] = SECRET
         cls.start_idp(config)
         cls.start_kith(config)
-        cls.start_nginx(replaced((folder / "nginx.conf").read_text(), {**kith, "127.0.0.1:8080": address}))
+        cls.start_nginx(replaced((folder / "nginx.conf").read_text(), {**kith, "127.0.0.1:8000": address}))
 
 
 RABBITMQ = """\

@@ -6,9 +6,9 @@ http:
   middlewares:
     check:
       forwardAuth:
-        address: http://127.0.0.1:9080/api/authz/forward-auth
+        address: http://127.0.0.1:8080/api/authz/forward-auth
         authResponseHeaders: [Remote-User]
         trustForwardHeader: true
   services:
-    app: { loadBalancer: { servers: [{ url: "http://127.0.0.1:8080" }] } }
-    kith: { loadBalancer: { servers: [{ url: "http://127.0.0.1:9080" }] } }
+    app: { loadBalancer: { servers: [{ url: "http://127.0.0.1:8000" }] } }
+    kith: { loadBalancer: { servers: [{ url: "http://127.0.0.1:8080" }] } }

@@ -13,9 +13,9 @@ http:
       errors: { query: "/oauth2/sign_in?rd={url}", service: kith, status: ["401-403"] }
     check:
       forwardAuth:
-        address: http://127.0.0.1:9080/oauth2/auth
+        address: http://127.0.0.1:8080/oauth2/auth
         authResponseHeaders: [X-Auth-Request-User]
         trustForwardHeader: true
   services:
-    app: { loadBalancer: { servers: [{ url: "http://127.0.0.1:8080" }] } }
-    kith: { loadBalancer: { servers: [{ url: "http://127.0.0.1:9080" }] } }
+    app: { loadBalancer: { servers: [{ url: "http://127.0.0.1:8000" }] } }
+    kith: { loadBalancer: { servers: [{ url: "http://127.0.0.1:8080" }] } }
