@@ -1,5 +1,7 @@
 """Guessed prices: where they show, and how a real price corrects reports and budgets."""
 
+import re
+
 from harness.process import wait_until
 from harness.settle import control, settle
 from test_llm_spending import SpendingTest, chat_answer
@@ -44,14 +46,45 @@ class Guesses(SpendingTest):
         self.assertEqual(by_model, {"gpt-5": 0, "gpt-91-sol": 1})
         self.assertEqual({one["model"] for one in self.records(2) if one["estimated"]}, {"gpt-91-sol"})
         self.assertEqual(self.warnings_about("east/gpt-91-sol"), {"llm_prices_guessed"})
-        self.assertIn("correct_budgets:=true", "".join(node.command("status").stdout for node in self.nodes))
+        self.assertIn("cached_input_per_mtok:=", "".join(node.command("status").stdout for node in self.nodes))
         self.assertIn('"status":"ok"', self.nodes[0].command("admin", "models", "refresh").stdout)
 
         self.put("model-pricing", "east/gpt-91-sol", PRICE)
-        self.assertEqual(self.warnings_about("east/gpt-91-sol"), set())
+        self.assertEqual(self.warnings_about("east/gpt-91-sol"), {"llm_guesses_uncorrected"})
         self.recalculate(self.nodes[0])
         self.assertEqual((self.report("summary")["guessed_requests"], self.report("summary")["guessed_cost"]), (0, 0))
         self.assertFalse(any(one["estimated"] for one in self.records(2)))
+
+    def test_the_command_of_the_status_corrects_guesses_and_keeps_calls_at_an_earlier_price(self):
+        self.budget(100)
+        model = "east/gpt-93-sol"
+        self.put("model-pricing", "east/repriced", PRICE)
+        for _ in self.nodes:
+            self.assertAlmostEqual(self.call("east/repriced"), PRICED_CALL)
+            self.call(model)
+        self.records(6)
+        self.put("model-pricing", "east/repriced", {"input_per_mtok": 1, "output_per_mtok": 1})
+        self.nodes[0].api.call("POST", "/usage/recalculate-pricing", {"confirmation": "recalculate", "selector": model})
+        self.assertEqual(self.warnings_about(model), {"llm_prices_guessed"})
+
+        self.put("model-pricing", model, PRICE)
+        self.assertEqual(self.warnings_about(model), {"llm_guesses_uncorrected"})
+        status = "".join(node.command("status").stdout for node in self.nodes)
+        words = re.search(r"(?s)kith\s+(admin\s+usage\s+recalculate.*?)\.", status)[1].split()
+        done = self.nodes[1].command(*words)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(self.warnings_about(model), set())
+        costs = {one["model"]: round(one["total_cost"], 9) for one in self.report("models")}
+        self.assertEqual(costs, {"repriced": 0.6, "gpt-93-sol": 0.6})
+        self.assertAlmostEqual(self.spent(), 6 * PRICED_CALL)
+
+    def test_a_price_shows_the_rates_that_it_leaves_to_kith(self):
+        path = "/model-pricing/east/gpt-5.4-nano-later"
+        for shown in (self.admin.call("PUT", path, PRICE), self.admin.get(path)):
+            self.assertEqual(shown["effective_pricing"], PRICE)
+            self.assertAlmostEqual(shown["derived_pricing"]["cached_input_per_mtok"], 10)
+        shown = self.admin.call("PUT", path, PRICE | {"cached_input_per_mtok": 25})
+        self.assertFalse(shown["derived_pricing"].keys() & shown["effective_pricing"].keys())
 
     def test_a_recalculation_corrects_a_budget_once_on_request_and_at_any_node(self):
         self.call("east/gpt-92-sol")  # before the budget, which therefore never counts it

@@ -1370,6 +1370,7 @@ components:
         warnings: {type: array, readOnly: true, description: In the response to a write., items: {type: string}}
         base_pricing: {type: object, readOnly: true}
         effective_pricing: {type: object, readOnly: true}
+        derived_pricing: {type: object, readOnly: true, description: "The further rates that Kith charges, for a selector with a provider."}
         overridden_fields: {type: array, readOnly: true, items: {type: string}}
     Provider:
       type: object
@@ -1582,6 +1583,7 @@ components:
       properties:
         confirmation: {type: string, enum: [recalculate]}
         correct_budgets: {type: boolean, default: false, description: "Also corrects the current period of every budget by what its calls cost now, including those of earlier recalculations. It is safe to repeat."}
+        only_guessed: {type: boolean, default: false, description: "Only the calls with a guessed price. Nodes of 0.4.0 count as missing."}
         selector: {type: string, maxLength: 512, description: "`provider/model`, `provider/` or `model`."}
         user_path: {type: string, format: user-path}
         days: {type: integer, minimum: 1, maximum: 3660, default: 30}

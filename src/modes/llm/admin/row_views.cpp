@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "modes/llm/admin/guardrail_rows.h"
 #include "modes/llm/factory.h"
+#include "modes/llm/prices/price_list.h"
 #include "modes/llm/routing/plan.h"
 #include "modes/llm/rows/auth_key.h"
 #include "modes/llm/rows/budgets.h"
@@ -18,6 +19,23 @@ namespace {
 json::object stored_fields(const state::Rows& store, rows::Kind kind, std::string_view id) {
   const rows::RowPtr row = store.find(kind, id);
   return row ? state::fields_of(*row) : json::object();
+}
+
+// The rates that calls to "provider/model" are charged besides the stated ones.
+json::object derived_rates(Viewing& viewing, std::string_view selector, const json::object& stated) {
+  const size_t slash = selector.find('/');
+  const std::shared_ptr<const Catalog> catalog = viewing.routes ? served_catalog(*viewing.routes) : nullptr;
+  const Provider* provider =
+      catalog && slash != selector.npos ? catalog->providers.find(selector.substr(0, slash)) : nullptr;
+  if (provider == nullptr) return {};
+  if (!viewing.memo.has_value()) viewing.memo.emplace<PriceList>(&viewing.rows, viewing.now);
+  const Price price =
+      std::any_cast<PriceList&>(viewing.memo)
+          .find({provider->name, provider->type->name, selector.substr(slash + 1), &provider->model_traits});
+  const Rates* rates = price.at(viewing.now);
+  json::object derived = rates != nullptr ? rates->to_pricing() : json::object();
+  for (const auto& field : stated) derived.erase(field.key());
+  return derived;
 }
 
 }  // namespace
@@ -109,6 +127,7 @@ void describe_price(Viewing& viewing, const rows::Row& row, json::object& view) 
     overridden.emplace_back(field.key());
   }
   view["base_pricing"] = std::move(base);
+  view["derived_pricing"] = derived_rates(viewing, row.id, effective);
   view["effective_pricing"] = std::move(effective);
   view["overridden_fields"] = std::move(overridden);
   describe_selector(viewing, row, view);

@@ -259,7 +259,8 @@ runtime::Task<ControlReply> recalculate_pricing(Metering& metering, ControlReque
   if (auto error = read_usage_query(request, metering.plane().now(),
                                     integer_at(body, "days", kDefaultUsageDays), query))
     co_return error->reply();
-  query["op"] = "reprice";
+  // A node of 0.4.0 would ignore a further field and reprice all calls. It refuses an op that it lacks.
+  query["op"] = find_bool(body, "only_guessed").value_or(false) ? "reprice_guesses" : "reprice";
   query["selector"] = find_string(body, "selector");
   runtime::Task<admin::Reports> gathering = metering.plane().gather(std::move(query), kRepricingTimeout);
   const admin::Reports reports = co_await std::move(gathering);

@@ -63,8 +63,8 @@ Result<std::unique_ptr<Metering>> Metering::open(admin::ControlPlane& plane, run
                                                      unused_incarnation(saved, plane), saved);
   Bytes suffix;
   Writer(suffix).u32(static_cast<uint32_t>(saved.voter >> 32));
-  made->copies_.attach(hex(suffix),
-                       {"log", "totals", "reprice", kCorrectionsOp, "usage.held", "usage.since"});
+  made->copies_.attach(hex(suffix), {"log", "totals", "reprice", "reprice_guesses", kCorrectionsOp,
+                                     "usage.held", "usage.since"});
   made->attach();
   return made;
 }
@@ -77,7 +77,8 @@ void Metering::attach() {
        .pack = [this] { return pack_loss(); },
        .take = [this](const json::object& packed, bool /*is_database*/) { take_loss(packed); }});
   plane_.on_report("log", [this](const json::object& query) { return report_log(query); });
-  plane_.on_report("reprice", [this](const json::object& query) { return report_repricing(query); });
+  for (const char* op : {"reprice", "reprice_guesses"})
+    plane_.on_report(op, [this](const json::object& query) { return report_repricing(query); });
   plane_.on_report(kCorrectionsOp, [this](const json::object& query) {
     return copies_.read(
         query, [&query](const std::string& path) { return read_budget_corrections(path, query); },
@@ -197,6 +198,7 @@ runtime::Task<admin::Report> Metering::report_repricing(const json::object& quer
                            .before_id = id_at(to_ms),
                            .selector = std::string(find_string(query, "selector")),
                            .user_path = std::string(find_string(query, "user_path")),
+                           .is_for_guesses = find_string(query, "op") == "reprice_guesses",
                            .biller = Biller(&plane_.store(), false),
                            .guesser = Biller(&plane_.store(), true)};
   if (const std::shared_ptr<const Catalog> catalog = served_catalog(plane_))
@@ -208,6 +210,8 @@ runtime::Task<admin::Report> Metering::report_repricing(const json::object& quer
   runtime::Task<Result<void>> repricing =
       usage_log.empty() ? usage_.reprice(job) : copies_.replicas().change(usage_log, of_copy);
   KITH_CO_TRY_VOID(co_await std::move(repricing));
+  if (usage_log.empty() && (job.user_path.empty() || job.user_path == "/"))
+    prices_.note_repricing(job.selector, integer_at(query, "from_ms"), to_ms);
   json::object made;
   made["with_pricing"] = job.with_price;
   made["without_pricing"] = job.without_price;

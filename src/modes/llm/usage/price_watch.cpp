@@ -4,6 +4,7 @@
 
 #include "base/in_words.h"
 #include "base/text.h"
+#include "modes/llm/admin/aurora_bodies.h"
 #include "modes/llm/factory.h"
 
 namespace kith::modes::llm {
@@ -14,13 +15,25 @@ constexpr Duration kWatchPricesFor = 24h * 7;
 
 constexpr metrics::WarningKind kGuessedPrices{
     "llm_prices_guessed", metrics::Severity::warning,
-    "Update the catalog with llm.prices.url, or run kith admin model-pricing put PROVIDER/MODEL "
-    "input_per_mtok:=DOLLARS output_per_mtok:=DOLLARS. Then correct past calls with kith admin usage "
-    "recalculate confirmation=recalculate correct_budgets:=true."};
+    "For daily prices, set llm.prices.url to "
+    "https://raw.githubusercontent.com/pydantic/genai-prices/main/prices/new_data/v2/data.json and reload. "
+    "Or run kith admin model-pricing put PROVIDER/MODEL input_per_mtok:=DOLLARS "
+    "cached_input_per_mtok:=DOLLARS output_per_mtok:=DOLLARS."};
+constexpr metrics::WarningKind kUncorrectedGuesses{
+    "llm_guesses_uncorrected", metrics::Severity::warning,
+    "Run kith admin usage recalculate confirmation=recalculate only_guessed:=true correct_budgets:=true."};
 constexpr metrics::WarningKind kMissingPrices{"llm_prices_missing", metrics::Severity::warning,
                                               "Run kith admin model-pricing put PROVIDER/MODEL "
                                               "input_per_mtok:=DOLLARS output_per_mtok:=DOLLARS. If the "
                                               "provider's models are free, set its price_factor to 0."};
+
+bool is_known_price(const Bill& bill) { return bill.cost && bill.source != kEstimateSource; }
+
+bool can_reprice(const admin::ControlPlane& plane) {
+  const std::shared_ptr<const gateway::Routes> routes = plane.routes();
+  const LlmConfig* llm = routes ? llm_config_of(routes->config) : nullptr;
+  return llm != nullptr && llm->allows_repricing && llm->ledger.usage;
+}
 
 }  // namespace
 
@@ -41,6 +54,25 @@ void PriceWatch::note(const RequestRecord& record) {
     last_calls_.erase(std::ranges::min_element(last_calls_, {}, rank_of));
 }
 
+Bill PriceWatch::bill_now(const Provider& provider, const Call& call) const {
+  return biller_.bill({provider.name, provider.type->name, call.model, &provider.model_traits}, call.usage,
+                      plane_.now());
+}
+
+void PriceWatch::note_repricing(std::string_view selector, int64_t from_ms, int64_t to_ms) {
+  const std::shared_ptr<const Catalog> catalog = served_catalog(plane_);
+  if (!catalog) return;
+  const std::lock_guard lock(mutex_);
+  std::erase_if(last_calls_, [&](const auto& entry) {
+    const Call& call = entry.second;
+    const bool is_selected = selector.empty() || selector == entry.first || selector == call.model ||
+                             selector == call.provider_name + "/";
+    const Provider* provider = catalog->providers.find(call.provider_name);
+    return is_selected && unix_ms(call.time) >= from_ms && unix_ms(call.time) < to_ms &&
+           provider != nullptr && is_known_price(bill_now(*provider, call));
+  });
+}
+
 void PriceWatch::add_warnings(metrics::Warnings& out) const {
   const std::map<std::string, Call> calls = [this] {
     const std::lock_guard lock(mutex_);
@@ -48,15 +80,16 @@ void PriceWatch::add_warnings(metrics::Warnings& out) const {
   }();
   const std::shared_ptr<const Catalog> catalog = calls.empty() ? nullptr : served_catalog(plane_);
   if (!catalog) return;
-  std::vector<std::string> guessed, missing;
+  std::vector<std::string> guessed, uncorrected, missing;
   for (const auto& [name, call] : calls) {
     const Provider* provider = catalog->providers.find(call.provider_name);
     if (provider == nullptr || provider->is_stand_in() || plane_.now() - call.time > kWatchPricesFor)
       continue;
-    const Bill bill =
-        biller_.bill({provider->name, provider->type->name, call.model, &provider->model_traits}, call.usage,
-                     plane_.now());
-    if (bill.cost && bill.source != kEstimateSource) continue;
+    const Bill bill = bill_now(*provider, call);
+    if (is_known_price(bill)) {
+      if (call.is_guessed) uncorrected.push_back(printable(name));
+      continue;
+    }
     // A listed model is guessed only for its tier.
     const std::string tier =
         call.usage.tier.service_tier.empty() ? call.usage.tier.speed : call.usage.tier.service_tier;
@@ -65,6 +98,9 @@ void PriceWatch::add_warnings(metrics::Warnings& out) const {
   }
   if (!guessed.empty())
     out.push_back({kGuessedPrices, "budgets and reports use a guessed price for " + in_words(guessed)});
+  if (!uncorrected.empty() && can_reprice(plane_))
+    out.push_back({kUncorrectedGuesses, "budgets and reports still have the guessed cost of past calls to " +
+                                            in_words(uncorrected)});
   if (!missing.empty())
     out.push_back({kMissingPrices, "budgets and reports leave out the calls to " + in_words(missing) +
                                        ", for lack of a price"});

@@ -1,5 +1,6 @@
 // The models that this node has lately charged by a guess or not at all, for the status. Each is looked up
-// again for every status, so its warning ends as soon as it has a price.
+// again for every status, so its warning ends as soon as it has a price. A guessed one then waits for a
+// recalculation.
 #pragma once
 
 #include <map>
@@ -12,12 +13,16 @@
 
 namespace kith::modes::llm {
 
+struct Provider;
+
 class PriceWatch {
  public:
   explicit PriceWatch(const admin::ControlPlane& plane) : plane_(plane), biller_(&plane.store(), false) {}
 
   void note(const RequestRecord& record);           // from any thread
   void add_warnings(metrics::Warnings& out) const;  // on the control loop
+  // Likewise, after a recalculation of everybody's calls in this period.
+  void note_repricing(std::string_view selector, int64_t from_ms, int64_t to_ms);
 
  private:
   struct Call {
@@ -26,6 +31,7 @@ class PriceWatch {
     WallTime time;
     bool is_guessed = false;
   };
+  Bill bill_now(const Provider& provider, const Call& call) const;
 
   const admin::ControlPlane& plane_;
   mutable std::mutex mutex_;

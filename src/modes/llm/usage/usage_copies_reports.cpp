@@ -104,7 +104,7 @@ runtime::Task<void> UsageCopies::add_orphans(const json::object& query, Duration
   const std::vector<Holdings> nodes = holdings_in(reports, plane_);
   const auto logs = holders_of_logs(nodes);
   const bool wants_records = find_string(query, "kind") != "change";
-  const bool changes_copies = find_string(query, "op") == "reprice";
+  const bool changes_copies = find_string(query, "op").starts_with("reprice");
   const MonoTime deadline = loop_.now() + timeout;
   json::array& missing = reports.missing_nodes;
   std::set<std::string> unread;

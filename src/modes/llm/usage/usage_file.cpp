@@ -234,12 +234,13 @@ Result<void> reprice_rows(sqlite3* connection, UsageFile::Repricing& job, int64_
     FROM requests WHERE id > ?1 AND id <= ?2 AND in_usage AND has_tokens AND cost_source NOT LIKE 'provider%'
       AND cost_source NOT LIKE 'tool%'
       AND ?3 IN ('', model, provider_name || '/', provider_name || '/' || model)
-      AND (?4 IN ('', '/', user_path) OR instr(user_path, ?4 || '/') = 1))"));
+      AND (?4 IN ('', '/', user_path) OR instr(user_path, ?4 || '/') = 1)
+      AND (NOT ?5 OR cost_source GLOB 'estimate*'))"));
   KITH_TRY(
       storage::Statement update,
       storage::Statement::prepare(
           connection, "UPDATE requests SET input_cost = ?, output_cost = ?, cost_source = ? WHERE id = ?"));
-  select.bind(job.after_id, end, job.selector, job.user_path);
+  select.bind(job.after_id, end, job.selector, job.user_path, int64_t{job.is_for_guesses});
   for (;;) {
     KITH_TRY(const bool has_row, select.step());
     if (!has_row) return {};

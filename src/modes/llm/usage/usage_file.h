@@ -47,6 +47,7 @@ class UsageFile {
   struct Repricing {
     int64_t after_id = 0, before_id = 0;
     std::string selector, user_path;  // empty: all
+    bool is_for_guesses = false;      // only the calls that were charged by a guess
     int64_t with_price = 0, without_price = 0;
     Biller biller;
     Biller guesser;  // for the calls that were charged by a guess, while their model has no price
