@@ -126,6 +126,7 @@ class AtADirectory(WithKeys, recheck.Directory):
         page = user.get(PAGE).text
         self.assertIn(f"<bdi>{day['date']}</bdi>: $0.0300", page)
         self.assertIn("$0.9700 <span>left of</span> $1.00", page)
+        self.assertIn("3 <span>calls,</span>", page)
         self.assertNotIn(key["value"], page + json.dumps(shown))
 
     def test_the_forms_make_and_delete_a_key_whose_name_stays_text(self):

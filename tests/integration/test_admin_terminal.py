@@ -42,6 +42,11 @@ class Terminal(ProcessTest):
         for text in (piped, self.at_terminal("0.4", "auth-keys"), self.at_terminal("0.5", "auth-keys", "-o", "json")):
             self.assertEqual([key["name"] for key in json.loads(text)], ["ci"])
 
+    def test_a_table_leaves_out_rounding_errors(self):
+        self.node.api.call("PUT", "/budgets/team/monthly", {"amount": 8.767099999999997})
+        self.assertIn("8.7671", self.at_terminal("0.5", "budgets").split())
+        self.assertIn("8.767099999999997", self.at_terminal("0.5", "budgets", "-o", "json"))
+
     def test_apply_shows_the_value_of_a_new_key(self):
         self.run_.path("rows.yaml", "auth-keys: {ci: {}}")
         value = self.node.command("admin", "apply", "rows.yaml", "-o", "text").stdout.split()[-1]

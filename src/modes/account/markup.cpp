@@ -104,12 +104,25 @@ std::string budget_html(const json::object& budget) {
           " &middot; " + label_html("Until:") + time_html(budget, "period_end"));
 }
 
+// Each part that begins with a line such as "# In the shell" is pasted elsewhere, so it is copied alone.
+std::string pasted_parts_html(std::string_view settings) {
+  std::string html;
+  while (settings.starts_with("# ") && settings.find('\n') != settings.npos) {
+    const size_t body = settings.find('\n') + 1, end = settings.find("\n\n# ", body);
+    html += "<p>" + escape_html(settings.substr(2, body - 3)) + "</p>" +
+            identity::copyable_html(settings.substr(body, end == settings.npos ? end : end + 1 - body));
+    if (end == settings.npos) return html;
+    settings.remove_prefix(end + 2);
+  }
+  return html + identity::copyable_html(settings);
+}
+
 std::string settings_html(const json::object& fields) {
   std::string html;
   for (const json::value& each : array_at(fields, "clients")) {
     const json::object& client = each.as_object();
     html += "<details><summary>" + escape_html(find_string(client, "name")) + "</summary>" +
-            identity::copyable_html(find_string(client, "settings")) + "</details>\n";
+            pasted_parts_html(find_string(client, "settings")) + "</details>\n";
   }
   return html;
 }
@@ -323,8 +336,9 @@ class Overview {
   }
 
   static std::string used_html(const json::object& used, std::string_view title) {
+    const int64_t calls = used.at("requests").as_int64();
     return item_html(text_html(used, title) + ": " + dollars_html(used, "total_cost"),
-                     std::to_string(used.at("requests").as_int64()) + " " + label_html("calls,") +
+                     std::to_string(calls) + " " + (calls == 1 ? label_html("call,") : label_html("calls,")) +
                          std::to_string(used.at("total_tokens").as_int64()) + " " + label_html("tokens"));
   }
 

@@ -1,5 +1,7 @@
 #include "app/cli/admin_text.h"
 
+#include <array>
+#include <charconv>
 #include <map>
 
 #include "admin/readable_json.h"
@@ -27,7 +29,18 @@ void flatten_fields(const json::object& object, const std::string& prefix, FlatF
   }
 }
 
+// A sum of costs ends in digits that only its rounding errors have put there.
+double without_noise(double number) {
+  constexpr int kDigits = 13;
+  std::array<char, 32> text{};
+  const auto written = std::to_chars(text.begin(), text.end(), number, std::chars_format::general, kDigits);
+  std::from_chars(text.data(), written.ptr, number);
+  return number;
+}
+
 std::string plain_text(const json::value& value) {
+  if (value.is_double())
+    return admin::readable_json(json::serialize(json::value(without_noise(value.get_double()))));
   if (value.is_null()) return "";
   if (value.is_string()) return printable(value.get_string(), value.get_string().size());
   if (!value.is_array()) return admin::readable_json(json::serialize(value));

@@ -23,6 +23,12 @@ constexpr InitFlag kTeamFlag{
     "--team", "A group that is a team, such as web or 'team-*' (own users: all); may be repeated",
     "A group that is a team, such as web or team-*", true};
 
+constexpr InitFlag kPricesFlag{
+    "--prices", "Fetch models' prices every day: daily for those of genai-prices at GitHub, or a URL",
+    "To fetch new models' prices from genai-prices at GitHub, type daily"};
+constexpr std::string_view kDailyPricesUrl =
+    "https://raw.githubusercontent.com/pydantic/genai-prices/main/prices/new_data/v2/data.json";
+
 bool is_self_hosted_type(std::string_view type) { return type == "ollama" || type == "vllm"; }
 
 bool may_lack_prices(const InitModelProvider& provider) {
@@ -57,6 +63,18 @@ Result<InitModelProvider> parse_model_provider(const std::string& value) {
 Result<void> check_init_budget(const std::string& value) {
   if (is_digit(value.front()) && value.find_first_not_of("0123456789.") == std::string::npos) return {};
   return unexpected_value(value, "a number of US dollars, such as 50");
+}
+
+// Returns the line `prices` of the block, or "".
+Result<std::string> plan_price_updates(Interview& interview) {
+  KITH_TRY(const std::string source,
+           interview.offer(kPricesFlag, [](const std::string& value) -> Result<void> {
+             if (value == "daily" || http::parse_url(value)) return {};
+             return unexpected_value(value, "daily, or the URL of a price catalog");
+           }));
+  if (source.empty()) return source;
+  return "  prices: { url: " + yaml_quoted(source == "daily" ? kDailyPricesUrl : std::string_view(source)) +
+         " }\n";
 }
 
 // Returns the provider's entry api_key, or "".
@@ -111,11 +129,14 @@ Result<std::vector<InitModelProvider>> plan_models(Interview& interview, InitPla
       - { authorization: { allowAll: true }, )yaml" +
                  (teams.empty() ? "" : "teams: [" + joined(teams) + "], ") + "budget: { amount: " + budget +
                  " } }\n";
+  KITH_TRY(const std::string prices, plan_price_updates(interview));
+  plan.blocks += prices;
   plan.before_start += "\nEverybody who can sign in may spend $" + budget +
                        " a month. They get a key and their client's settings at\n  " + plan.url +
                        "/.kith/account\nor run `kith login " + plan.url + "`. " +
                        source_of_teams(connector, !teams.empty());
-  plan.after_start.push_back({"To see what each team has spent:", "kith admin usage get teams days=30"});
+  plan.after_start.push_back({"To see what each team has spent this month:",
+                              "kith admin usage get teams start_date=$(date -u +%Y-%m-01)"});
   if (std::ranges::any_of(providers, may_lack_prices)) plan.before_start += kUnpricedModelsNote;
   return providers;
 }
@@ -140,7 +161,7 @@ Result<std::string> plan_model_providers(Interview& interview, FirstSecrets& sec
 
 const ModelsSetup* make_models_setup() {
   static const ModelsSetup kSetup{"give developers language models, each within a budget",
-                                  {&kModelsFlag, &kBudgetFlag, &kTeamFlag},
+                                  {&kModelsFlag, &kBudgetFlag, &kTeamFlag, &kPricesFlag},
                                   plan_models,
                                   plan_model_providers};
   return &kSetup;
