@@ -2,7 +2,7 @@
 #
 #   KITH_SECRET_PROVIDER=secretfile:///etc/kith/secrets.yaml kith run -c kith.yaml
 #
-# secrets.yaml (mode 0600) has cloud.secret. The guide is docs/guides/continuity.md
+# secrets.yaml (mode 0600) has cloud.secret under the key `secrets`. The guide is docs/guides/continuity.md
 version: "1"
 compatibility: "0.5"
 

@@ -4,7 +4,7 @@
 #   NODE_IP=10.0.0.1 KITH_SECRET_PROVIDER=secretfile:///etc/kith/secrets.yaml kith run -c kith.yaml
 #
 # secrets.yaml (mode 0600) has mesh.psk, from `kith keygen psk`, and corp.secret, gateway.secret and
-# people.token. The guide is docs/guides/mcp-gateway.md
+# people.token, all under the key `secrets`. The guide is docs/guides/mcp-gateway.md
 version: "1"
 compatibility: "0.5"
 

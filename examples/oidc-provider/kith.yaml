@@ -4,7 +4,7 @@
 #   NODE_IP=10.0.0.1 KITH_SECRET_PROVIDER=secretfile:///etc/kith/secrets.yaml kith run -c kith.yaml
 #
 # secrets.yaml (mode 0600) has mesh.psk and journal.psk, each from `kith keygen psk`, and the client secrets
-# corp.secret, wiki.secret and reports.secret. The guide is docs/guides/oidc-provider.md
+# corp.secret, wiki.secret and reports.secret, all under the key `secrets`. The guide is docs/guides/oidc-provider.md
 version: "1"
 compatibility: "0.5"
 

@@ -4,8 +4,9 @@
 #   openssl req -x509 -newkey rsa:2048 -nodes -days 3650 -subj /CN=id.example.com -keyout saml.key -out saml.crt
 #   KITH_SECRET_PROVIDER=secretfile:///etc/kith/secrets.yaml kith run -c kith.yaml
 #
-# secrets.yaml (mode 0600) has the two files' contents as saml.key and saml.crt. For several nodes add the cluster
-# of ../three-nodes. The guides are docs/guides/saml-provider.md and docs/guides/saml-connector.md
+# secrets.yaml (mode 0600) has the two files' contents as saml.key and saml.crt, under the key `secrets`.
+# For several nodes add the cluster of ../three-nodes. The guides are docs/guides/saml-provider.md and
+# docs/guides/saml-connector.md
 version: "1"
 compatibility: "0.5"
 

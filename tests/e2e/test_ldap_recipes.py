@@ -55,7 +55,7 @@ class Nslcd(RecipeTest):
         secret = password_hash("unused")
         users = [{"username": name, "passwordHash": secret, "claims": claims} for name, claims in PEOPLE.items()]
         around = {"version": "1", "http": {"address": f"127.0.0.1:{cls.kith_port}"}, "tls": {"ldap": cls.certificate}}
-        around["connectors"] = [{"name": "local", "type": "local", "enabled": True, "users": users}]
+        around["connectors"] = [{"name": "staff", "type": "local", "enabled": True, "users": users}]
         addresses = {"0.0.0.0:389": f"127.0.0.1:{cls.run_.ports.next()}", "0.0.0.0:636": f"127.0.0.1:{port}"}
         config = "".join(f"{key}: {json.dumps(value)}\n" for key, value in around.items())
         config += replaced(blocks("LDAP provider and facade", "yaml", PAGE)[0], addresses)

@@ -45,6 +45,41 @@ class Files(ProcessTest):
     def secrets(self, text):
         self.run_.path("secrets.yaml", "secrets:\n" + text, 0o600)
 
+    def test_what_a_short_form_lacks_is_named_once_and_by_its_short_key(self):
+        google = {"type": "google", "tenants": ["example.test"], "oauthClientID": "a", "oauthClientSecret": "b"}
+        app = {"host": "wiki.example.test", "upstream": "http://127.0.0.1:9", "allow": "everyone"}
+        whole = {"url": "https://login.example.test", "connectors": [google], "apps": [app]}
+        self.assertNotIn("error:", self.shown(whole, "0.5"))
+        self.assertNotIn("Google refuses", self.shown(whole, "0.5"))
+        for place, key, words in (
+            (whole, "url", "found none: set the top-level key url"),
+            (app, "upstream", 'the key "upstream" is missing'),
+            (app, "host", 'the key "host" is missing'),
+            (google, "oauthClientID", 'the key "oauthClientID" is missing'),
+            (google, "oauthClientSecret", "warning: connectors[0]: without oauthClientSecret Google refuses"),
+        ):
+            value = place.pop(key)
+            shown = self.shown(whole, "0.5")
+            place[key] = value
+            self.assertIn(words, shown)
+            self.assertEqual(shown.count("error:"), 0 if "warning" in words else 1, shown)
+
+    def test_a_callback_that_follows_from_url_is_missed_only_without_it(self):
+        config = {"connectors": [{"name": "hub", "type": "github", "oauthClientSecret": "b"}]}
+        self.assertRegex(self.shown(config), '"oauthLoginRedirect" is missing: .*, or the top-level key url')
+        shown = self.shown(config | {"url": "https://login.example.test"})
+        self.assertIn('"oauthClientID" is missing', shown)
+        self.assertNotIn("oauthLoginRedirect", shown)
+
+    def test_a_name_that_is_like_no_connectors_gets_their_list(self):
+        self.assertIn('no connector named "corp", known here: staff', self.shown(behind(GOOGLE | {"name": "staff"})))
+
+    def test_a_level_above_the_newest_needs_a_newer_kith(self):
+        for level, is_newer in {"0.99": True, "0.10": True, "1.0": True, "0.1": False, "O.5": False}.items():
+            shown = self.shown({"compatibility": level})
+            self.assertIn("error: compatibility: expected", shown)
+            self.assertEqual("needs a newer Kith" in shown, is_newer, shown)
+
     def test_two_references_that_reach_one_secret_are_named(self):
         config = {"node": {"region": "<site.place>", "zone": "<global.place>"}}
         self.secrets("  place: north\n")

@@ -1,6 +1,7 @@
 """One login at the host of `url` opens the other hosts, and a login that cannot finish says why."""
 
 import random
+import subprocess
 import urllib.parse
 
 from hand_over_scene import (
@@ -450,6 +451,10 @@ class BehindTls(HandOverTest):
 
     url, cookie = "https://login.kith.test", {}
 
+    def status_text(self):
+        command = [program(), "status", "-c", self.nodes[0].config_file]
+        return subprocess.run(command, capture_output=True, text=True, timeout=60).stdout
+
     def test_a_browser_at_the_plain_port_arrives_by_https(self):
         browser = self.signed_in(WIKI.replace("http:", "https:"))
         page = browser.open(f"{CI}:{self.nodes[0].address[1]}/echo")
@@ -459,9 +464,12 @@ class BehindTls(HandOverTest):
         browser = self.signed_in(WIKI.replace("http:", "https:"))
         browser.proxies.clear()  # NGINX passes /oauth2/ on as it is
         start = browser.get(f"{NOTES}/oauth2/start?rd={NOTES}/echo?a=1", headers={"X-Forwarded-Proto": "http"})
+        warning = f"a login at {host_of(NOTES)} began over plain HTTP"
+        self.assertIn(warning, self.status_text())
         arrival = browser.get(next_url(browser.follow(start, until=is_ticket)))
         self.assertEqual(next_url(arrival), f"https://{host_of(NOTES)}/echo?a=1")
         self.nodes[0].wait_log("login over plain HTTP", "disableSecure")
+        self.assertNotIn(warning, self.status_text())
 
     def test_the_page_at_an_unknown_host_names_both_addresses(self):
         browser, stray = self.visitor(), "http://stray.kith.test"

@@ -223,6 +223,10 @@ class Diagnoses(ProcessTest):
         self.assertEqual(page.status, 400)
         self.assertIn("session.cookie.disableSecure", page.text)
         cluster.a.wait_log("login failed", "plain HTTP")
+        for headers in ({"X-Forwarded-Proto": "https"}, {"Forwarded": "for=192.0.2.7;proto=https"}):
+            behind_a_stranger = user.get(page.url, headers=headers).text
+            self.assertRegex(behind_a_stranger, r"add 127\.[\d.]+ to http.trustedProxies")
+            self.assertNotIn("disableSecure", behind_a_stranger)
 
     def warnings(self, callback, hosts, **cookie):
         connector = {

@@ -67,7 +67,9 @@ void derive_connectors_from_url(config::Node& root, const std::string& url) {
     const std::string type = lower(config::text_at(connector, "type"));
     if (type == "saml" || iequals(config::text_at(connector, "authType"), "saml")) {
       derive_saml_addresses(connector, url);
-    } else if (has_one_of_keys(connector, {"oauthClientID"}) && !only_provides_attributes(root, connector)) {
+    } else if (type == "github" || type == "oauth2" ||
+               (has_one_of_keys(connector, {"oauthClientID"}) &&
+                !only_provides_attributes(root, connector))) {
       derive_oauth_callbacks(connector, type, url);
     }
     if (config::Node* users = config::block_at(connector, "ownUsers"))

@@ -1,5 +1,7 @@
 #include "config/checks.h"
 
+#include "base/in_words.h"
+
 namespace kith::config {
 
 std::string item(const std::string& list, size_t index) { return list + "[" + std::to_string(index) + "]"; }
@@ -21,6 +23,7 @@ void unknown_name(Reader& reader, const std::string& path, const std::string& wh
   std::string message = "there is no " + what + " named \"" + printable(found, 80) + "\"";
   if (known.empty()) message += " (none is defined)";
   auto near = nearest(found, known);
+  if (!near && !known.empty()) message += ", known here: " + in_words({known.begin(), known.end()});
   reader.error_at(path, std::move(message), near ? std::string(*near) : "");
 }
 

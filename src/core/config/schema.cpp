@@ -143,7 +143,9 @@ void read_object(Reader& reader, const Node& node, const std::vector<Property>& 
       auto inside = reader.enter(*entry);
       read(properties[i], i, *entry);
     } else if (properties[i].required) {
-      reader.missing(properties[i].name, properties[i].shape.expected);
+      const bool url_would_do = properties[i].follows_url && !reader.has("url");
+      reader.missing(properties[i].name,
+                     properties[i].shape.expected + (url_would_do ? ", or the top-level key url" : ""));
     }
   }
   std::vector<std::string_view> known;

@@ -196,7 +196,14 @@ Codec<std::vector<AppConfig>> apps_codec(const std::vector<ModeType>& modes) {
   auto type_of = [index](const AppConfig& app) {
     return app.mode ? index.find(app.mode->type())->second : size_t{0};
   };
-  return list(by_type<AppConfig>(std::move(types), std::move(missing), type_of), "a list of applications");
+  Codec<AppConfig> codec = by_type<AppConfig>(std::move(types), std::move(missing), type_of);
+  // An app in one line gets its type from its upstream.
+  codec.read = [read = codec.read](config::Reader& reader, const Node& node, AppConfig& app) {
+    if (node.find("host") == nullptr || node.find("type") != nullptr) return read(reader, node, app);
+    reader.missing("upstream",
+                   "a URL such as http://127.0.0.1:3000, or the key type, as in type: forwardAuth");
+  };
+  return list(std::move(codec), "a list of applications");
 }
 
 }  // namespace kith::gateway

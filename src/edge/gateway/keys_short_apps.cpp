@@ -103,9 +103,14 @@ std::pair<std::string, Codec<AppConfig>> with_host_or_routes(std::pair<std::stri
   type.second.read = [read = type.second.read](config::Reader& reader, const Node& node, AppConfig& app) {
     const Entry* host = node.find("host");
     const bool has_routes = node.find("routePatterns") != nullptr;
-    if (host == nullptr && node.find("name") == nullptr) reader.missing("name", "a name for the application");
-    if (host == nullptr && !has_routes)
+    const bool has_name = node.find("name") != nullptr;
+    if (host == nullptr && !has_name && !has_routes) {
+      reader.missing("host", "a host such as wiki.example.com, or the keys name and routePatterns");
+    } else if (host == nullptr && !has_name) {
+      reader.missing("name", "a name for the application");
+    } else if (host == nullptr && !has_routes) {
       reader.missing("routePatterns", "a list of patterns, or the key host");
+    }
     read(reader, node, app);
     if (host == nullptr || !has_routes) return;
     const auto inside = reader.enter(*host);

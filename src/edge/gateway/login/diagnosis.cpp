@@ -21,6 +21,14 @@ std::string diagnose_missing_login_cookie(const RequestContext& context) {
   const CookieConfig& cookie = context.routes.config.session.cookie;
   if (cookie.disable_secure || context.client.scheme != "http") return {};
   if (is_loopback_host(host_name(context.client.authority))) return {};
+  const http::Headers& headers = context.request().headers;
+  if (!context.client.peer_trusted &&
+      (lower(headers.get("X-Forwarded-Proto")).starts_with("https") ||
+       lower(headers.get("Forwarded")).find("proto=https") != std::string::npos)) {
+    return "The sender of this request says that the browser uses HTTPS, but Kith does not trust it. If it "
+           "is your proxy, add " +
+           context.client.address.text() + " to http.trustedProxies.";
+  }
   return "This request came over plain HTTP, where browsers refuse cookies with the Secure attribute. Serve "
          "the site over HTTPS, or set session.cookie.disableSecure.";
 }

@@ -17,6 +17,10 @@ inline constexpr auto kLoopWindow = 60s;
 // A callback came with no cookie of a login at all. "" when nothing points to the configuration.
 std::string diagnose_missing_login_cookie(const RequestContext& context);
 
+// The outage of LoginLog whose cause is the last host at which a login began over plain HTTP. No connector
+// can have this name.
+inline constexpr const char* kPlainHttpOutage = "plain HTTP";
+
 // The request has no usable session cookie, although the browser has just been given one.
 // "" when it does have one.
 std::string diagnose_missing_session_cookie(const RequestContext& context);

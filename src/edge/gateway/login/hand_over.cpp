@@ -14,6 +14,7 @@
 #include "identity/authentication.h"
 #include "identity/factors/proof.h"
 #include "identity/factors/settings.h"
+#include "identity/login_log.h"
 #include "runtime/random.h"
 
 namespace kith::gateway {
@@ -172,8 +173,11 @@ runtime::Task<void> HandOver::begin(RequestContext& context, Ticket ticket, uint
     return login_.report_loop(context, cause, std::move(ticket.request.return_url));
   // If this host has no HTTPS, the browser never comes back, so no later step could name the cause.
   if (context.client.peer_trusted && context.request().headers.get("X-Forwarded-Proto") == "http") {
-    if (const std::string cause = diagnose_missing_login_cookie(context); !cause.empty())
+    if (const std::string cause = diagnose_missing_login_cookie(context); !cause.empty()) {
       login_.log_.warn("login over plain HTTP", {{"host", context.client.authority}, {"error", cause}});
+      if (context.login_log != nullptr)
+        context.login_log->note_outage(kPlainHttpOutage, host_name(context.client.authority), context.now);
+    }
   }
   const std::string& url = context.routes.config.url;
   const std::string login = seal_login(context, std::move(ticket));
@@ -240,6 +244,10 @@ runtime::Task<void> HandOver::receive(RequestContext& context) {
 runtime::Task<void> HandOver::accept(RequestContext& context, const SessionCookie& session,
                                      std::string return_url) {
   context.reason = "handed over";
+  // The session has arrived, so this host has HTTPS after all.
+  if (context.login_log != nullptr &&
+      iequals(context.login_log->outage_of(kPlainHttpOutage).cause, host_name(context.client.authority)))
+    context.login_log->end_outage(kPlainHttpOutage);
   const http::Headers& headers = context.request().headers;
   const CookieJar& jar = context.routes.cookies;
   Cookies cookies{login_.sessions_.set_cookie(session, cookie_scope(context))};

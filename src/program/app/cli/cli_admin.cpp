@@ -15,6 +15,7 @@
 #include "app/cli/admin_help.h"
 #include "app/cli/admin_text.h"
 #include "app/cli/applied_file.h"
+#include "app/cli/other_version.h"
 #include "app/configuration/keys.h"
 #include "base/text.h"
 #include "cloud/blocking_client.h"
@@ -319,7 +320,8 @@ class AdminClient {
     shell_.err << "kith: " << place;
     if (answer) {
       const std::string_view error = find_string(answer->body, "error");
-      shell_.err << error << '\n' << suggest_admin_words(words_, error);
+      shell_.err << error << other_version_note(shell_, socket_) << '\n'
+                 << suggest_admin_words(words_, error);
     } else if (answer.error().code() == Code::not_found || answer.error().code() == Code::refused) {
       shell_.err << "no node is running there: nobody serves " << socket_ << '\n';
     } else {

@@ -10,6 +10,7 @@
 
 #include "app/cli/cli_node.h"
 #include "app/cli/cli_table.h"
+#include "app/cli/other_version.h"
 #include "base/text.h"
 #include "http/message.h"
 #include "runtime/random.h"
@@ -117,8 +118,12 @@ class BackupClient {
     if (answer->status / 100 == 2) return std::move(answer->body);
     std::string words(find_string(answer->body, "error"));
     if (words.starts_with("this version of kith has nothing at"))
-      words = "the node has no backups: it needs a master key, a cluster block or storage.sqlite.path";
-    return Error(answer->status == 503 ? Code::unavailable : Code::invalid, std::move(words));
+      words =
+          "the node has no backups: it needs a master key, a cluster block or storage.sqlite.path. On a "
+          "single node of level 0.5, it is enough to add `storage: { backups: { every: 24h } }` and to "
+          "restart";
+    if (answer->status == 503) return Error(Code::unavailable, std::move(words));
+    return Error(Code::invalid, words + other_version_note(shell_, socket_));
   }
   Result<json::object> call(const std::string& method, const std::string& path, std::string body = "") const {
     return body_of(send_to_node(socket_, method, path, std::move(body), timeout()));

@@ -16,6 +16,35 @@ std::vector<std::pair<std::string, Compatibility>> level_names() {
           {"0.5", Compatibility::v0_5}};
 }
 
+// Nothing for a text of another form than "0.5".
+std::optional<std::pair<uint64_t, uint64_t>> level_numbers(std::string_view name) {
+  const size_t dot = name.find('.');
+  if (dot == std::string_view::npos) return std::nullopt;
+  const std::optional<uint64_t> first = parse_u64(name.substr(0, dot)),
+                                second = parse_u64(name.substr(dot + 1));
+  return first && second ? std::optional(std::pair(*first, *second)) : std::nullopt;
+}
+
+// A level above the newest is no slip, so no other is suggested.
+config::Codec<Compatibility> level_codec() {
+  config::Codec<Compatibility> codec = config::choice(level_names());
+  codec.read = [shape = codec.shape](config::Reader& reader, const config::Node& node, Compatibility& out) {
+    config::read_scalar(reader, node, shape, [&out](const std::string& text) -> Result<void> {
+      std::vector<std::string> names;
+      for (const auto& [name, level] : level_names()) {
+        names.push_back(name);
+        if (name != text) continue;
+        out = level;
+        return {};
+      }
+      if (level_numbers(text) > level_numbers(names.back()))
+        return Error(Code::invalid, "this configuration needs a newer Kith");
+      return config::not_a_choice(text, names);
+    });
+  };
+  return codec;
+}
+
 // A key without a value counts as missing.
 std::optional<config::Entry> extract_level_entry(config::Node& root) {
   const auto found = std::ranges::find(root.entries, kLevelKey, &config::Entry::key);
@@ -67,7 +96,7 @@ std::string_view level_source_name(Config::LevelSource source) {
 
 config::Key<Config> compatibility_key() {
   const config::Keys<gateway::GatewayConfig> keys = {
-      config::key(kLevelKey, &gateway::GatewayConfig::compatibility, config::choice(level_names()),
+      config::key(kLevelKey, &gateway::GatewayConfig::compatibility, level_codec(),
                   "The release whose behavior holds where releases conflict. Without the key, the variable "
                   "KITH_COMPATIBILITY sets it, or else the file compatibility-level beside the "
                   "configuration. Without these, it is 0.2 for an installation that comes "

@@ -5,6 +5,7 @@
 
 #include "base/in_words.h"
 #include "base/text.h"
+#include "gateway/login/diagnosis.h"
 #include "gateway/mode_config.h"
 #include "gateway/user_apps.h"
 #include "identity/connectors.h"
@@ -43,6 +44,9 @@ constexpr auto kRefreshOutageShownFor = 5min;  // users who are active bring a n
 constexpr metrics::WarningKind kRefreshesFailing{"refreshes_failing", metrics::Severity::warning,
                                                  "Check the identity provider, and the connector's "
                                                  "credentials. Users who leave keep their access meanwhile."};
+constexpr metrics::WarningKind kLoginOverPlainHttp{
+    "login_over_plain_http", metrics::Severity::warning,
+    "Serve that host over HTTPS, and redirect HTTP there. For a test, set session.cookie.disableSecure."};
 
 bool has_text_in_rules(const gateway::PolicyConfig& policy, std::string_view text) {
   for (const gateway::Rule& rule : policy.rules)
@@ -101,10 +105,21 @@ void warn_of_logins(const metrics::Samples& samples, const gateway::GatewayConfi
 void warn_of_outages(const identity::LoginLog& logins, const gateway::GatewayConfig& gateway, WallTime now,
                      metrics::Warnings& warnings) {
   using Use = identity::LoginLog::Use;
+  if (const identity::LoginLog::Outage plain = logins.outage_of(gateway::kPlainHttpOutage);
+      plain.count > 0 && now - plain.last <= kOutageShownFor && !gateway.session.cookie.disable_secure)
+    warnings.push_back({kLoginOverPlainHttp, "a login at " + printable(plain.cause) +
+                                                 " began over plain HTTP, where it cannot finish"});
   for (const identity::ConnectorConfig& entry : gateway.connectors) {
     const std::string name(identity::connector_name(entry));
+    const identity::LoginLog::Outage refusal = logins.outage_of(name, Use::credentials);
+    if (refusal.count > 0) {
+      std::string message = "the provider refuses the credentials of the connector " + name;
+      message.append(". Its oauthClientSecret or its key may have expired: ");
+      warnings.push_back({kLoginsFailing, message.append(printable(refusal.cause, 300))});
+    }
     for (const Use use : {Use::login, Use::refresh}) {
       const bool is_login = use == Use::login;
+      if (is_login && refusal.count > 0) continue;
       const identity::LoginLog::Outage outage = logins.outage_of(name, use);
       if (outage.count < kFailuresOfAnOutage ||
           now - outage.last > (is_login ? kOutageShownFor : kRefreshOutageShownFor))

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "app/configuration/sources.h"
+#include "app/version.h"
 #include "cli_bench.h"
 
 namespace kith::app {
@@ -88,7 +89,7 @@ TEST(NodeCommands, sessions_show_says_why_one_has_ended) {
   ran = bench.run({"sessions", "show", "../x", "--socket", "/a"});
   EXPECT_EQ(ran.status, 1);
   EXPECT_EQ(ran.err, "kith: no session has this reference here\n");
-  EXPECT_EQ(bench.asked.back(), "GET /v1/sessions/..%2Fx at /a");
+  EXPECT_EQ(bench.asked.end()[-2], "GET /v1/sessions/..%2Fx at /a");
 }
 
 TEST(NodeCommands, sessions_revoke_takes_one_way_to_say_which_and_tells_who_has_not_confirmed) {
@@ -240,6 +241,19 @@ TEST(NodeCommands, restart_waits_until_the_node_serves_again) {
   EXPECT_EQ(bench.run({"restart", "--socket", "/s"}).status, 1);
 }
 
+TEST(NodeCommands, a_refusal_by_a_node_of_another_version_advises_a_restart) {
+  const std::string own(version());
+  const ControlAnswer refusal = answer(R"({"error":"no"})", 404), older = answer(R"({"version":"0.4.0"})");
+  Bench bench;
+  bench.answers = {refusal, older};
+  EXPECT_EQ(bench.run({"members", "--socket", "/s"}).err,
+            "kith: no\nkith: the node runs 0.4.0, this command is " + own + ": run `kith restart`\n");
+  bench.answers = {refusal, ControlAnswer{200, {{"version", own}}}};
+  EXPECT_EQ(bench.run({"members", "--socket", "/s"}).err, "kith: no\n");
+  bench.answers = {refusal, older};
+  EXPECT_EQ(bench.run({"restart", "--socket", "/s"}).err, "kith: no\n");
+}
+
 TEST(NodeCommands, forget_tells_what_the_node_says_of_it) {
   Bench bench;
   bench.answers = {answer(R"({"id":"7815446540000000"})"), answer(R"({"error":"it is a member"})", 409)};
@@ -278,7 +292,7 @@ TEST(NodeCommands, cache_get_shows_a_text_as_it_is_and_nothing_that_steers_the_t
   EXPECT_EQ(bench.asked.back(), "GET /v1/caches/shared?key=a%26b at /a");
   EXPECT_EQ(bench.run({"cache", "get", "shared", "x", "--socket", "/a"}).out, "\\x1b[31m\n");
   Ran ran = bench.run({"cache", "get", "shared", "x", "--database", "3", "--socket", "/a"});
-  EXPECT_EQ(bench.asked.back(), "GET /v1/caches/shared?key=x&database=3 at /a");
+  EXPECT_EQ(bench.asked.at(2), "GET /v1/caches/shared?key=x&database=3 at /a");
   EXPECT_EQ(ran.status, 1);
   EXPECT_EQ(ran.err, "kith: there is nothing of this key\n");
 }

@@ -12,7 +12,8 @@
 namespace kith::app {
 namespace {
 
-const std::string kShortGoogle = "{type: google, oauthClientID: a, tenants: [example.test]}";
+const std::string kShortGoogle =
+    "{type: google, oauthClientID: a, oauthClientSecret: s, tenants: [example.test]}";
 const std::string kShortOkta = "{type: okta, oauthClientID: a, domain: example.okta.test}";
 const std::string kShortStaff =
     "{name: staff, type: local, enabled: true, users: [{username: ann, passwordHash: "

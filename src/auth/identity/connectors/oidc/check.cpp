@@ -111,6 +111,9 @@ void warn_of_surprises(const OidcConnectorConfig& config, config::Reader& reader
       reader.warn_at((path + ".").append(key),
                      "this endpoint serves all tenants: nobody can log in without `tenants`");
   }
+  if (config.type == "google" && config.has_logins() && config.client_secret.empty() &&
+      !reader.failed(path + ".oauthClientSecret"))
+    reader.warn_at(path, "without oauthClientSecret Google refuses every login");
   if (config.type == "cognito" && config.logout_redirect_urls.empty() && !config.disable_provider_logout &&
       !config.logout_params.contains("logout_uri"))
     reader.warn_at(path, "without oauthLogoutRedirect.urls a logout leaves the user logged in at Cognito");
@@ -134,9 +137,15 @@ void OidcConnectorConfig::check_keys(const ConnectorChecks& checks, const std::s
     reader.error_at(path + ".oidcWellKnownURL",
                     std::string("expected the URL of the provider's discovery document, found nothing") +
                         (type == "okta" ? ": set domain, as in domain: example.okta.com" : ""));
+  // The callback follows from url as soon as the connector has its client ID.
+  const bool has_own_callback = reader.has(path + ".oauthLoginRedirect");
   if (has_logins() && login_redirect_urls.empty() && !reader.failed(path + ".oauthLoginRedirect") &&
-      !reader.has(path + ".oauthRedirectURL")) {
-    reader.error_at(path + ".oauthLoginRedirect.urls", "expected at least one URL, found none");
+      !reader.has(path + ".oauthRedirectURL") &&
+      (has_own_callback || !reader.has("url") || reader.has(path + ".oauthClientID"))) {
+    reader.error_at(
+        path + ".oauthLoginRedirect.urls",
+        std::string("expected at least one URL, found none") +
+            (has_own_callback ? "" : ": set the top-level key url, as in url: https://login.example.com"));
   }
   warn_of_surprises(*this, reader, path);
   if (reader.has("oidcProvider") && !reader.has(path + ".assumeFreshLogin"))
