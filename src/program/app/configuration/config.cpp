@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "admin/api/kinds.h"
 #include "app/configuration/cluster_file.h"
 #include "app/configuration/compatibility.h"
 #include "app/configuration/control_plane_config.h"
@@ -132,6 +133,21 @@ crypto::Secret merged_text(std::string_view of_file, const config::Node& root, c
   return crypto::Secret(std::string_view(text));
 }
 
+// A section of the file of `kith admin apply` looks like configuration, and is none.
+void explain_record_sections(config::Problems& problems) {
+  if (!config::has_errors(problems)) return;
+  const admin::RowKinds kinds(admin_extensions());
+  for (const admin::RowKind* kind : kinds.all()) {
+    const std::string unknown = "unknown key \"" + std::string(kind->path) + "\"";
+    for (config::Problem& problem : problems) {
+      if (kind->is_immutable || problem.path != kind->path || !problem.message.starts_with(unknown)) continue;
+      problem.message =
+          unknown + ": these are records, so move them to a file of their own and run `kith admin apply FILE`";
+      problem.nearest.clear();
+    }
+  }
+}
+
 }  // namespace
 
 Loaded load_config(std::string_view text, const std::string& file, const config::Surroundings& given,
@@ -182,6 +198,7 @@ Loaded load_config(std::string_view text, const std::string& file, const config:
     around.has_strict_references = has_strict_references(document.root, around);
     derive_routing_cluster(document.root);
     config_codec().read(reader, document.root, loaded.config);
+    explain_record_sections(loaded.problems);
     gateway::complete_apps(reader, loaded.config.gateway);
     complete_control_plane(loaded.config, file, reader);
     place_cluster_state(loaded.config);
