@@ -182,6 +182,39 @@ class ServersInTrouble(Unshared, GatewayTest):
         wait_until(lambda: not self.odd.sessions, 20, "the session to end")
 
 
+class UnavailableServers(GatewayTest):
+    @classmethod
+    def prepare(cls):
+        cls.odd = cls.server(eras=(LEGACY,))
+
+    @classmethod
+    def configure(cls, config):
+        config["mcpProvider"]["listGrace"] = "1m"
+        dead = f"http://127.0.0.1:{cls.run_.ports.next()}/mcp"
+        staff = {"tools": "*", "rules": [{"and": [{"equals": ["{{ token.groups }}", "staff"]}]}]}
+        rego = {"name": "p", "rego": 'package orchestrator\ndefault result["allowed"] := false\n'}
+        config["apps"] += [
+            mcp.proxy_app("odd", cls.odd.url),
+            mcp.proxy_app("for_staff", dead, {"policies": [staff]}),
+            # Its names could be another's, so it is asked also for those whom it hides from.
+            mcp.proxy_app("for", dead, {"policies": [staff]}),
+            mcp.proxy_app("under_rego", dead, {"opa": rego}),
+        ]
+
+    def test_the_list_of_tools_names_those_that_the_caller_may_see(self):
+        def unavailable(version, **claims):
+            return self.client(version, **claims).result("tools/list").get("_meta", {}).get("kith/unavailableServers")
+
+        def refuse(_):
+            raise RpcError(-32603, "No licence")
+
+        for version in (LEGACY, MODERN):
+            self.assertIsNone(unavailable(version))
+            self.assertCountEqual(unavailable(version, groups=["staff"]), ["for_staff", "for"])
+        self.odd.serve = refuse
+        self.assertEqual(unavailable(LEGACY), ["odd"])
+
+
 class LookingSessions(Unshared, GatewayTest):
     @classmethod
     def prepare(cls):

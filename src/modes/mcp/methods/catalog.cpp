@@ -30,6 +30,8 @@ constexpr ListKind kTemplateList{"resources/templates/list", "resourceTemplates"
 constexpr ListKind kTaskList{"tasks/list", "tasks", "taskId", Target::Kind::method, 0};
 constexpr ListKind kSkillList{"skills/list", "skills", "uri", Target::Kind::method, 0};
 
+constexpr std::string_view kMetaUnavailable = "kith/unavailableServers";
+
 constexpr size_t kMaxListPages = 1000;
 constexpr uint64_t kMaxListTtlMs = 60'000;  // a reload may change what a user sees
 constexpr Duration kOwnerLifetime = 30s, kDocumentPoll = 50ms;
@@ -366,6 +368,23 @@ Strings missing_apps(const Provider& provider, const std::vector<Listing>& listi
   return tags;
 }
 
+// Names the servers whose tools the list lacks for no fault of the caller. It leaves out those that the
+// caller may not see, and those under Rego, which speaks of tools, whose names only the server knows.
+std::string with_unavailable_servers(const Call& call, const std::vector<Listing>& listings,
+                                     std::string result) {
+  std::string names;
+  for (const App& app : call.services.provider.apps) {
+    const Listing::State state = listings[app.index].state;
+    const bool is_unavailable =
+        state == Listing::State::failed || (state == Listing::State::refused && !app.knows_users());
+    if (is_unavailable && !app.settings.opa.is_set() && may_have_tools(call.services.provider, app) &&
+        !is_blocked(*call.principal, app))
+      names.append(names.empty() ? "" : ",").append(quote(app.name));
+  }
+  if (names.empty()) return result;
+  return with_member(result, "_meta", with_member("{}", kMetaUnavailable, "[" + names + "]"));
+}
+
 // How well an app's resources or templates fit a URI; 0 when it has none.
 size_t fit_of(const Listing& listing, std::string_view uri, bool is_template) {
   constexpr size_t kOffers = 1, kSameScheme = 2;
@@ -504,6 +523,7 @@ Task<void> serve_list(Call& call, Reply& reply, const ListKind& kind) {
     result.append(R"(,"resultType":"complete","cacheScope":"private","ttlMs":)")
         .append(std::to_string(ttl_ms));
   result += '}';
+  if (&kind == &kToolList) result = with_unavailable_servers(call, listings, std::move(result));
   std::string response = format_result(call.message.id, call.is_modern ? with_server_info(result) : result);
   // In the form that the servers chose, as with calls.
   if (std::ranges::any_of(listings, &Listing::was_streamed)) co_await reply.open();

@@ -20,20 +20,6 @@ std::string connect_tool_name(const App& app) {
   return (app.prefix.empty() ? path_name(app.name) + "_" : app.prefix) + "connect_account";
 }
 
-// By the beginnings of the endpoint's patterns.
-bool may_have_tools(const Provider& endpoint, const App& app) {
-  return endpoint.tools.empty() ||
-         std::ranges::any_of(endpoint.tools,
-                             [&app](const std::string& pattern) {
-                               const std::string head = pattern.substr(0, pattern.find('*'));
-                               return head.starts_with(app.prefix) ||
-                                      (head != pattern && app.prefix.starts_with(head));
-                             }) ||
-         std::ranges::any_of(app.own_names, [&endpoint](const auto& renamed) {
-           return matches_any(endpoint.tools, renamed.first);
-         });
-}
-
 bool can_open_urls(const Call& call) {
   if (call.has_answered_prompt) return false;
   if (call.is_modern) {
@@ -170,6 +156,19 @@ Task<bool> prompt_session(Call& call, Reply& reply, const UserPrompt& prompt, st
 
 bool is_node_draining(const Call& call) {
   return call.services.node.health.health() == gateway::Health::draining;
+}
+
+bool may_have_tools(const Provider& endpoint, const App& app) {
+  return endpoint.tools.empty() ||
+         std::ranges::any_of(endpoint.tools,
+                             [&app](const std::string& pattern) {
+                               const std::string head = pattern.substr(0, pattern.find('*'));
+                               return head.starts_with(app.prefix) ||
+                                      (head != pattern && app.prefix.starts_with(head));
+                             }) ||
+         std::ranges::any_of(app.own_names, [&endpoint](const auto& renamed) {
+           return matches_any(endpoint.tools, renamed.first);
+         });
 }
 
 bool may_connect(const Call& call, const App& app) {

@@ -9,6 +9,8 @@
 
 namespace kith::modes::mcp {
 
+// Whether the endpoint may offer a tool of the app, by the beginnings of its patterns.
+bool may_have_tools(const Provider& endpoint, const App& app);
 // False when the caller can have no account at the app, or the endpoint or the app's own policies leave it no
 // tool. Rego is not asked: it speaks of tools, whose names only an account reveals.
 bool may_connect(const Call& call, const App& app);
