@@ -152,6 +152,22 @@ class Status(ProcessTest):
         made.c.stop()
         self.wait_for(made.a)
 
+    def test_a_seed_with_a_name_is_missed_once_whatever_addresses_the_name_has(self):
+        seeds = [f"/dns/localhost/tcp/{self.run_.ports.next()}" for _ in range(2)]
+
+        def customize(config, _):
+            config["clusters"][0]["discovery"]["static"]["nodes"] += [
+                {"endpoints": {"membership": seed}} for seed in seeds
+            ]
+
+        node = self.make_cluster(names=("a",), customize=customize).start().a
+
+        def dialled():
+            return [row["membership"] for row in node.members()["not_members"]]
+
+        wait_until(lambda: len(dialled()) == 6, 30, dialled, 0.2)
+        self.wait_for(node, *seeds, "most of its seeds were silent")
+
     def test_the_thread_of_the_heartbeats_does_not_mask_the_bundle(self):
         node = self.make_cluster(names=("a",)).start().a
         before = cpu_ns_by_thread(node.process.pid)

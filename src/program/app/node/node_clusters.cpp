@@ -31,6 +31,15 @@ constexpr metrics::WarningKind kClockSkewed{"clock_skewed", metrics::Severity::w
 constexpr Duration kTimeForARestart = 20s;
 constexpr Duration kSkewToWarnOf = 20s;  // well before logins fail
 
+// A seed's name is dialled, and so is each address that it has in DNS. While the name itself fails, its row
+// speaks for them.
+bool is_told_by_name(const cluster::Cluster& joined, const Multiaddr& address) {
+  const std::vector<Multiaddr>& seeds = joined.config().seeds;
+  return std::ranges::count(seeds, address) == 0 && std::ranges::any_of(seeds, [&](const Multiaddr& seed) {
+           return seed.is_name() && seed.port == address.port && joined.absences().addresses().contains(seed);
+         });
+}
+
 // An address without a node counts only while it is a seed and somebody is missing, or runs there and is
 // refused. A member that is avoided for its past still answers.
 json::object without_false_alarms(const cluster::Cluster& joined, json::object status) {
@@ -40,7 +49,8 @@ json::object without_false_alarms(const cluster::Cluster& joined, json::object s
     const json::object& row = each.as_object();
     const auto address = Multiaddr::parse(find_string(row, "membership"));
     const bool is_missed_seed =
-        address && joined.is_seed(*address) && (!are_all_there || find_string(row, "why") == "rejected");
+        address && joined.is_seed(*address) &&
+        (find_string(row, "why") == "rejected" || (!are_all_there && !is_told_by_name(joined, *address)));
     if (!find_string(row, "id").empty() || is_missed_seed) missed.push_back(std::move(each));
   }
   status["not_members"] = std::move(missed);
