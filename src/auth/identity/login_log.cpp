@@ -18,7 +18,8 @@ void LoginLog::note(Facts facts, WallTime time, std::string request_id) {
     text->resize(utf8_prefix(*text, kMaxTextBytes).size());
     text->shrink_to_fit();
   }
-  if (facts.outcome == Outcome::login) end_outage(facts.connector);
+  if (facts.outcome == Outcome::login)
+    for (const Use use : {Use::login, Use::credentials}) end_outage(facts.connector, use);
   Entry entry{.facts = std::move(facts), .time = time, .request_id = std::move(request_id)};
   const std::scoped_lock lock(mutex_);
   std::deque<Entry>& kept = entries_.at(static_cast<size_t>(entry.facts.outcome));

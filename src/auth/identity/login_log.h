@@ -10,9 +10,13 @@
 #include <string>
 #include <vector>
 
+#include "base/error.h"
 #include "base/time.h"
 
 namespace kith::identity {
+
+// A token endpoint refuses Kith's own credentials, so the next login will fail as well.
+inline constexpr Cause kClientRefused{"invalid_client"};
 
 // Any thread may use it. The node has one, as a service of state::Stores.
 class LoginLog {
@@ -47,7 +51,7 @@ class LoginLog {
   void forget(const std::function<bool(const Entry&)>& is_erased);  // likewise under the lock
 
   // The logins or refreshes in a row that a connector has failed through no fault of the users.
-  enum class Use : uint8_t { login, refresh };
+  enum class Use : uint8_t { login, refresh, credentials };  // the last: either one, with kClientRefused
   struct Outage {
     uint64_t count = 0;
     WallTime last{};

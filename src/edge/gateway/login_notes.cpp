@@ -49,6 +49,8 @@ LoginLog::Facts login_facts(const identity::Identity& who) {
 void note_login(const RequestContext& context, LoginLog::Facts facts) {
   facts.outcome = LoginLog::Outcome::login;
   context.logged_in = facts.subject;
+  if (context.login_log != nullptr && context.connector != nullptr)
+    context.login_log->end_outage(std::string(context.connector->name()), LoginLog::Use::credentials);
   note_request(context, std::move(facts));
 }
 
@@ -60,9 +62,12 @@ void note_failed_login(const RequestContext& context, std::string_view cause) {
   note_request(context, std::move(facts));
 }
 
-void note_login_outage(const RequestContext& context, std::string_view cause) {
-  if (context.login_log != nullptr && context.connector != nullptr)
-    context.login_log->note_outage(std::string(context.connector->name()), cause, context.now);
+void note_login_outage(const RequestContext& context, const Error& error) {
+  if (context.login_log == nullptr || context.connector == nullptr) return;
+  const std::string connector(context.connector->name());
+  context.login_log->note_outage(connector, error.message(), context.now);
+  if (error.is(identity::kClientRefused))
+    context.login_log->note_outage(connector, error.message(), context.now, LoginLog::Use::credentials);
 }
 
 void note_denial(const RequestContext& context) {

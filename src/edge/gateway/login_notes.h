@@ -10,7 +10,7 @@ namespace kith::gateway {
 identity::LoginLog::Facts login_facts(const identity::Identity& who);
 void note_login(const RequestContext& context, identity::LoginLog::Facts facts);
 void note_failed_login(const RequestContext& context, std::string_view cause);
-void note_login_outage(const RequestContext& context, std::string_view cause);  // the user is not to blame
+void note_login_outage(const RequestContext& context, const Error& error);  // the user is not to blame
 // After the response. It leaves out what refuses nobody: a 404, and a 401 that asks for credentials.
 void note_denial(const RequestContext& context);
 // Before a response with this status, for whoever knows more than the access log's reason. Only 401, 403 and

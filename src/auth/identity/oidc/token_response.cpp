@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "http/chars.h"
 #include "identity/jose/strict_json.h"
+#include "identity/login_log.h"
 
 namespace kith::identity::oidc {
 namespace {
@@ -34,7 +35,9 @@ Error token_error(int status, const Result<json::object>& body, bool is_refresh)
   std::string message = "the token endpoint answered " + std::to_string(status) + " '" +
                         printable(error.empty() ? "no error code" : error, 80) + "'";
   if (!description.empty()) message += ": " + printable(description);
-  if (error == "invalid_client" || error == "unauthorized_client" || error == "unsupported_grant_type")
+  if (error == kClientRefused.name)
+    return Error(Code::protocol, std::move(message), Side::config).because(kClientRefused);
+  if (error == "unauthorized_client" || error == "unsupported_grant_type")
     return Error(Code::protocol, std::move(message), Side::config);
   if (error == "temporarily_unavailable" || error == "server_error" || error == "slow_down" ||
       error == "internal_error" || error == "service_unavailable" || error == "too_many_requests")

@@ -408,7 +408,7 @@ runtime::Task<void> LoginFlow::fail(RequestContext& context, const Error& error,
   if (!is_silent || status != 403) {
     counters_.logins_failed.add();
     note_failed_login(context, error.message());
-    if (status >= 500) note_login_outage(context, error.message());
+    if (status >= 500) note_login_outage(context, error);
     log_.warn("login failed", {{"request_id", context.request_id},
                                {"error_code", to_string(error.code())},
                                {"error", error.message()}});

@@ -369,6 +369,10 @@ void RefreshPhase::note_refresh(const std::string& connector, const Result<ident
     hanging_.erase(connector);
   }
   if (login_log_ == nullptr) return;
+  constexpr auto kCredentials = identity::LoginLog::Use::credentials;
+  if (renewed) login_log_->end_outage(connector, kCredentials);
+  if (!renewed && renewed.error().is(identity::kClientRefused))
+    login_log_->note_outage(connector, renewed.error().message(), loop_.wall_now(), kCredentials);
   if (!has_failed) return login_log_->end_outage(connector, kRefresh);
   login_log_->note_outage(connector, renewed.error().message(), loop_.wall_now(), kRefresh);
 }
