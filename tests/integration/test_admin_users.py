@@ -143,7 +143,7 @@ class Disabling(UsersTest):
         self.assertEqual(
             [self.browser(made, node).get("/echo", headers=known).status for node in made.nodes], [200] * 2
         )
-        self.assertIn("name the connector", kith(made.a, "users", "disable", "Robot").stderr)
+        self.assertIn("name the connector (--connector NAME)", kith(made.a, "users", "disable", "Robot").stderr)
         self.assertIn("no connector", kith(made.a, "users", "disable", "Robot", "--connector", "nothing").stderr)
         wait_until(lambda: users(made.a, "disable", "alice")["confirmed"], 20, "b confirms")
         self.assertTrue(users(made.a, "disable", "Robot", "--connector", "corp")["disabled_by"][0]["by_name"])

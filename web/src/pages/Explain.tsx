@@ -45,6 +45,7 @@ const DECISIONS: Record<string, [string, Tone]> = {
 const SOURCES: Record<string, string> = {
   configuration: "with the claims of the configuration",
   session: "with the claims of a session",
+  "user record": "who has no session, with the stored name, address and groups",
   "command line": "who has no session, with only the claims given above",
 };
 

@@ -8,16 +8,18 @@ namespace {
 
 constexpr Duration kSessionLookupTime = 5s;
 
-// One of the user's sessions. Empty when no node runs, or the user is not logged in.
+// One of the user's sessions, or else the user's record. Empty when no node runs, or it has neither.
 json::object find_session(Shell& shell, const std::string& socket, const std::string& user,
                           const std::string& connector) {
   const std::string query =
       "?limit=1&user=" + http::encode_component(user) + "&connector=" + http::encode_component(connector);
   const auto listed = shell.ask_node(socket, "GET", "/v1/sessions" + query, kSessionLookupTime);
   const std::string reference = listed ? http::encode_component(first_session_ref(listed->body)) : "";
-  if (reference.empty()) return {};
-  const auto shown =
-      shell.ask_node(socket, "GET", "/v1/sessions/" + reference + "?values=true", kSessionLookupTime);
+  if (!listed) return {};
+  const std::string path = reference.empty() ? "/v1/users/" + http::encode_component(user) +
+                                                   "?connector=" + http::encode_component(connector)
+                                             : "/v1/sessions/" + reference + "?values=true";
+  const auto shown = shell.ask_node(socket, "GET", path, kSessionLookupTime);
   return shown ? shown->body : json::object();
 }
 

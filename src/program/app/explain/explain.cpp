@@ -19,7 +19,7 @@ namespace {
 
 struct ExplainedUser {
   std::vector<identity::Identity> identities;
-  std::string_view source;  // of the claims: configuration, session or command line
+  std::string_view source;  // of the claims: configuration, session, user record or command line
 };
 
 // As a browser would send it: without the fragment, and with blanks and UTF-8 encoded. A path alone is a
@@ -84,6 +84,20 @@ std::optional<identity::Identity> find_local_user(const gateway::GatewayConfig& 
   return who;
 }
 
+identity::ClaimMap claims_in(const json::object& values) {
+  identity::ClaimMap claims;
+  for (const auto& member : values) {
+    identity::Claim& claim = claims[std::string(member.key())];
+    claim.list = member.value().is_array();
+    for (const json::value& value :
+         claim.list ? member.value().get_array() : json::array(1, member.value())) {
+      if (value.is_string()) claim.values.emplace_back(value.get_string());
+      if (value.is_bool() || value.is_number()) claim.values.push_back(json::serialize(value));
+    }
+  }
+  return claims;
+}
+
 std::vector<identity::Identity> identities_in(const gateway::GatewayConfig& config,
                                               const json::object& session) {
   std::vector<identity::Identity> identities;
@@ -97,15 +111,31 @@ std::vector<identity::Identity> identities_in(const gateway::GatewayConfig& conf
     // A node never gives out tokens. It keeps those that a header uses, and their values are not shown.
     if (!find_local_user(config, who.connector, who.subject))
       who.id_token = who.tokens.access_token = "token";
-    for (const auto& member : values->get_object()) {
-      identity::Claim& claim = who.claims[std::string(member.key())];
-      claim.list = member.value().is_array();
-      for (const json::value& value :
-           claim.list ? member.value().get_array() : json::array(1, member.value()))
-        if (value.is_string()) claim.values.emplace_back(value.get_string());
-    }
+    who.claims = claims_in(values->get_object());
   }
   return identities;
+}
+
+// Of an own user Kith stores all claims. Of others it has the name, the address and the groups.
+identity::Identity identity_in_record(const json::object& record) {
+  identity::Identity who = identity_named(find_string(record, "connector"), find_string(record, "subject"));
+  who.claims = claims_in(object_at(record, "claims"));
+  who.claims["sub"] = {.values = {who.subject}};
+  for (const char* name : {"username", "name", "email", "given_name", "family_name"})
+    if (const std::string_view value = find_string(record, name); !value.empty())
+      who.claims[name] = {.values = {std::string(value)}};
+  std::vector<std::string> groups = find_strings(record, "groups");
+  for (std::string& group : find_strings(record, "scim_groups"))
+    if (std::ranges::count(groups, group) == 0) groups.push_back(std::move(group));
+  const std::string_view own_subject = find_string(record, "oidc_sub");
+  if (!groups.empty() || !own_subject.empty()) who.claims["groups"] = {.values = groups, .list = true};
+  if (own_subject.empty()) return who;
+  who.issuer = "urn:kith:local:" + who.connector;
+  who.claims["preferred_username"] = {.values = {std::string(find_string(record, "username"))}};
+  who.claims[std::string(identity::kOwnUserClaim)] = {
+      .values = {std::string(own_subject == who.subject ? identity::kForeignSubject : "true")}};
+  if (who.claims.contains("email")) who.claims["email_verified"] = {.values = {"true"}, .typed = true};
+  return who;
 }
 
 // The connectors that the user may be of: the one that is named, else the policy's, else all.
@@ -148,6 +178,8 @@ Result<ExplainedUser> user_of(const gateway::GatewayConfig& config, const Explai
   if (auto local = first_local_user(config, connectors, options.user))
     user.identities.push_back(std::move(*local));
   if (auto found = identities_in(config, session); !found.empty()) user = {std::move(found), "session"};
+  if (user.identities.empty() && std::ranges::count(connectors, find_string(session, "connector")) > 0)
+    user = {{identity_in_record(session)}, "user record"};
   if (user.identities.empty())
     user = {{identity_named(connectors.front(), options.user.empty() ? "somebody" : options.user)},
             "command line"};
@@ -189,6 +221,43 @@ std::string_view unseen_state_of(const std::string& user) {
   return user.starts_with("key:")
              ? "a managed key is not looked up: give its scopes with --scope, and its groups with --claim"
              : "whether the user is disabled is not looked at: see kith users show";
+}
+
+// What the false conditions of the deciding policy have looked for in the user's groups.
+std::vector<std::string> groups_missed(const json::object& told) {
+  std::vector<std::string> missed;
+  for (const json::value& rule : array_at(object_at(told, "policy"), "rules")) {
+    for (const json::value& each : array_at(rule.as_object(), "conditions")) {
+      const json::object& condition = each.as_object();
+      const std::string_view left = find_string(object_at(condition, "left"), "text");
+      if (!condition.at("holds").as_bool() && left.ends_with("groups }}"))
+        missed.emplace_back(find_string(object_at(condition, "right"), "text"));
+    }
+  }
+  return missed;
+}
+
+bool is_object_id(const std::string& group) {
+  return group.size() == 36 && std::ranges::count(group, '-') == 4 &&
+         group.find_first_not_of("0123456789abcdefABCDEF-") == std::string::npos;
+}
+
+// Why a denial may not mean that the user is outside the group. "" when nothing suggests that.
+std::string note_on_groups(const identity::Identity& who, std::string_view source,
+                           const std::vector<std::string>& missed) {
+  const auto groups = who.claims.find("groups");
+  const bool has_groups = groups != who.claims.end();
+  if (missed.empty()) return "";
+  if (!has_groups && (source == "command line" || source == "user record"))
+    return "no session was found, and the user's groups are unknown: give them with --claim groups=NAME";
+  if (!who.issuer.starts_with("https://login.microsoftonline.com/")) return "";
+  if (!has_groups)
+    return "Entra ID sends groups only if the registration has a groups claim, under Token configuration. "
+           "People who are signed in get it at their next login or token refresh";
+  const std::vector<std::string>& held = groups->second.values;
+  if (held.empty() || !std::ranges::all_of(held, is_object_id) || std::ranges::any_of(missed, is_object_id))
+    return "";
+  return "Entra ID has sent the object IDs of groups, and the rules have names: list the IDs instead";
 }
 
 Result<json::object> explain_tool(const gateway::Routes& routes, const gateway::ToolCall& call) {
@@ -259,6 +328,11 @@ Result<json::object> explain_question(const gateway::Routes& routes, const Expla
     users.push_back(
         json::object{{"user", who.subject}, {"connector", who.connector}, {"claims_from", user.source}});
   told["users"] = std::move(users);
+  if (find_string(told, "decision") != "deny") return told;
+  for (const identity::Identity& who : user.identities) {
+    const std::string note = note_on_groups(who, user.source, groups_missed(told));
+    if (!note.empty()) told.emplace("notes", json::array()).first->value().as_array().emplace_back(note);
+  }
   return told;
 }
 

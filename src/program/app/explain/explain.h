@@ -23,8 +23,8 @@ struct ExplainQuestion {
 std::optional<std::string> session_connector(const gateway::Routes& routes, const ExplainQuestion& question);
 // listing: of GET /v1/sessions. "" when it is empty.
 std::string first_session_ref(const json::object& listing);
-// session: as GET /v1/sessions/{id}?values=true has it, or empty. A failure that is no fault of the question
-// has the side config.
+// session: as GET /v1/sessions/{id}?values=true has it, else the user of GET /v1/users/{id}, else empty.
+// A failure that is no fault of the question has the side config.
 Result<json::object> explain_question(const gateway::Routes& routes, const ExplainQuestion& question,
                                       const json::object& session);
 

@@ -21,22 +21,27 @@ ExplainQuestion question_of(const admin::ControlRequest& request) {
   return question;
 }
 
-// Empty when the user has none.
+// The user's record when there is no session, and empty without either.
 runtime::Task<json::object> read_a_session(const admin::RouteTable& table, std::string user,
                                            std::string connector) {
   admin::ControlRequest search;
   search.query["limit"] = "1";
-  search.query["user"] = std::move(user);
-  search.query["connector"] = std::move(connector);
+  search.query["user"] = user;
+  search.query["connector"] = connector;
   runtime::Task<admin::ControlReply> listing =
       table.match("GET", "/v1/sessions").route->action(std::move(search));
   const admin::ControlReply listed = co_await std::move(listing);
   admin::ControlRequest lookup;
   lookup.argument = first_session_ref(listed.body);
   lookup.query["values"] = "true";
-  if (lookup.argument.empty()) co_return json::object();
-  runtime::Task<admin::ControlReply> showing =
-      table.match("GET", "/v1/sessions/{id}").route->action(std::move(lookup));
+  const bool has_session = !lookup.argument.empty();
+  if (!has_session) {
+    lookup.argument = std::move(user);
+    lookup.query = {{"connector", std::move(connector)}};
+  }
+  const auto found = table.match("GET", has_session ? "/v1/sessions/{id}" : "/v1/users/{id}");
+  if (!found.route) co_return json::object();
+  runtime::Task<admin::ControlReply> showing = found.route->action(std::move(lookup));
   admin::ControlReply shown = co_await std::move(showing);
   co_return std::move(shown.body);
 }
