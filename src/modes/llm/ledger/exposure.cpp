@@ -79,6 +79,7 @@ bool has_any_of_stem(std::string_view json, std::string_view stem,
          });
 }
 
+// is_telling() has to know each stem.
 bool may_name_a_file(std::string_view json) {
   return has_any_of_stem(json, R"("file)",
                          {R"("file_id")", R"("file_url")", R"("fileUri")", R"("file_uri")"}) ||

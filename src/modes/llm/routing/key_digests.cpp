@@ -3,13 +3,13 @@
 namespace kith::modes::llm {
 
 crypto::Digest KeyDigests::of(std::string_view key) {
-  const Entry* known = entries_.find(std::hash<std::string_view>()(key));
+  const Entry* known = entries_.find(slot_of_(key));
   const bool is_kept = known != nullptr && crypto::equal_constant_time(known->key.reveal(), as_bytes(key));
   return is_kept ? known->digest : hash_auth_key(key);
 }
 
 void KeyDigests::keep(std::string_view key, const crypto::Digest& digest) {
-  entries_.put(std::hash<std::string_view>()(key), {crypto::Secret(key), digest});
+  entries_.put(slot_of_(key), {crypto::Secret(key), digest});
 }
 
 }  // namespace kith::modes::llm

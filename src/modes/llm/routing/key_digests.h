@@ -14,6 +14,10 @@ namespace kith::modes::llm {
 
 class KeyDigests {
  public:
+  // Keys may have the same slot, and then the later one stays.
+  using SlotOf = size_t (*)(std::string_view key);
+  explicit KeyDigests(SlotOf slot_of = usual_slot) : slot_of_(slot_of) {}
+
   crypto::Digest of(std::string_view key);  // as hash_auth_key() gives it
   // Only for a key that has a row, so that a guess evicts nothing and a provider's key is never kept.
   void keep(std::string_view key, const crypto::Digest& digest);
@@ -25,8 +29,10 @@ class KeyDigests {
     crypto::Secret key;
     crypto::Digest digest;
   };
-  // By std::hash of the key, since a map of strings would compare them in a time that tells how far they
-  // agree.
+  static size_t usual_slot(std::string_view key) { return std::hash<std::string_view>()(key); }
+
+  SlotOf slot_of_;
+  // By slot, since a map of strings would compare them in a time that tells how far they agree.
   LruCache<size_t, Entry> entries_{kMaxKeys};
 };
 

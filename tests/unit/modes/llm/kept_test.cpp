@@ -11,7 +11,7 @@ namespace {
 
 TEST(KeyDigests, AKeptDigestIsGivenForItsOwnKeyAlone) {
   const std::string key = "sk_kith_0123456789abcdefghijklmnopqrstuvwxyz";
-  KeyDigests digests;
+  KeyDigests digests([](std::string_view) { return size_t{0}; });
   EXPECT_EQ(digests.of(key), hash_auth_key(key));
   const crypto::Digest marked{1};
   digests.keep(key, marked);
@@ -45,7 +45,8 @@ TEST(IndexedBody, GivesTheSameExposureAndHistoryAsItsText) {
        {R"({"type":"text","text":"a \"file\" at a url"})", R"({"cache_control":{"ttl":"1h"}})",
         R"({"type":"image_url","image_url":{"url":"https://example.test/a.png"}})", R"({"file_id":"f"})",
         R"({"fileData":{"fileUri":"f"}})", R"({"cachedContent":"c"})", R"({"data":"data:application/pdf;"})",
-        R"({"type":"tool_use"})", R"({"signature":"s"})"}) {
+        R"({"file_url":"f"})", R"({"file_uri":"f"})", R"({"cached_content":"c"})", R"({"type":"tool_use"})",
+        R"({"signature":"s"})"}) {
     const std::string body = R"({"model":"m","messages":[{"content":[)" + std::string(block) + "]}]}";
     JsonIndex index;
     ASSERT_TRUE(index.parse(body)) << body;
@@ -58,7 +59,7 @@ TEST(IndexedBody, GivesTheSameExposureAndHistoryAsItsText) {
     with_units += by_index.most.input_tokens > 0 || by_index.writes_long_cache ? 1 : 0;
     with_history += History::may_need_repair(body, index.root()) ? 1 : 0;
   }
-  EXPECT_EQ(with_units, 6U);
+  EXPECT_EQ(with_units, 9U);
   EXPECT_EQ(with_history, 2U);
 }
 
