@@ -10,7 +10,9 @@
 #include "base/text.h"
 #include "base/utf8.h"
 
-#ifdef __x86_64__
+// The build with sanitizers takes the narrow steps, so that the tests run both kinds.
+#if defined(__x86_64__) && !defined(KITH_SANITIZED)
+#define KITH_WIDE_STEPS
 #include <immintrin.h>
 #endif
 
@@ -79,7 +81,7 @@ template <Marks (*MarksOf)(const char*)>
   return at;
 }
 
-#ifdef __x86_64__
+#ifdef KITH_WIDE_STEPS
 using WideBlock [[gnu::vector_size(32)]] = int8_t;
 
 [[gnu::target("avx2")]] uint64_t wide_bits_of(WideBlock holds) {
@@ -108,7 +110,7 @@ using WideBlock [[gnu::vector_size(32)]] = int8_t;
 // For source code and prose, which have an escape every few bytes. It passes over ASCII and the escapes of a
 // quote, a line end and a tab, and stops before anything else, or within the last 64 bytes.
 size_t skip_usual_escapes(std::string_view text, size_t at) {
-#ifdef __x86_64__
+#ifdef KITH_WIDE_STEPS
   if (__builtin_cpu_supports("avx2")) return skip_usual_escapes_widely(text, at);
 #endif
   return skip_usual_escapes_by<marks_of>(text, at);

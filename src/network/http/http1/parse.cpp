@@ -102,7 +102,7 @@ std::string_view take_field(std::string_view& lines, Fields& fields) {
       break;
     default: break;
   }
-  fields.headers.add_view({name, value, key, true});
+  fields.headers.add_view({.name = name, .value = value, .key = key, .checked = true});
   return "";
 }
 
