@@ -356,7 +356,7 @@ runtime::Task<json::object> describe_spending(Metering& meter, const Caller& cal
   for (const auto& group : totals.groups) by_model[group.first.back()].add(group.second);
   shown["usage"] = list_usage(by_model, "model");
   shown["usage_by_day"] = list_usage(by_interval(totals, "daily"), "date");
-  shown["usage_is_partial"] = !totals.missing_nodes.empty();
+  shown["usage_is_partial"] = !totals.missing_nodes.empty() || totals.is_truncated;
   co_return shown;
 }
 
