@@ -86,7 +86,9 @@ const json::object* listed_members(const json::value& schema) {
                            "additionalProperties"})
     if (const json::value* found = find(schema.get_object(), more); found != nullptr && *found != false)
       return nullptr;
-  return find_object(schema.get_object(), "properties");
+  // Generators give a free object an empty list.
+  const json::object* members = find_object(schema.get_object(), "properties");
+  return members != nullptr && !members->empty() ? members : nullptr;
 }
 
 // Nothing if the operation may have the argument. Otherwise the path that was probably meant, or "".
