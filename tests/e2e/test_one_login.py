@@ -119,7 +119,7 @@ class ProtectOnOneNode(Protect, Site):
 
     def check_files(self):
         (file,) = self.files
-        self.assertLessEqual(sum(not line.startswith("#") for line in file.read_text().splitlines()), 8)
+        self.assertLessEqual(len(file.read_text().splitlines()), 8)
 
 
 class ProtectOnThreeNodes(Protect, Site):

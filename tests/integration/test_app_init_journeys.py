@@ -58,8 +58,7 @@ class InFolder(ProcessTest):
 
     def assert_short(self):
         lines = [line for line in self.config.read_text().splitlines() if line and not line.startswith("#")]
-        has_own_front = any("acme" in line or "disableSecure" in line for line in lines)
-        self.assertLessEqual(len(lines), 9 if has_own_front else 8, lines)
+        self.assertLessEqual(len(lines), 8, lines)
         self.assertLessEqual(max(len(re.findall(r"\w:(?: |$)", line)) for line in lines), 5, lines)
 
     def start(self):
@@ -105,10 +104,14 @@ class Protect(InFolder):
         self.addCleanup(browser.close)
         return realm, browser, wiki
 
-    def test_a_disabled_user_is_in_the_backup(self):
+    def test_the_line_that_kith_backup_advises_gets_an_earlier_leaver_into_the_backup(self):
         _, browser, wiki = self.start_behind_entra_id()
         browser.open(wiki + "/echo")
         self.assertEqual(self.kith("users", "disable", "alice").returncode, 0)
+        advice = re.search("`(storage: .*)`", self.kith("backup", "saved.db").stderr)[1]
+        self.config.write_text(f"{self.config.read_text()}{advice}\n")
+        self.assertEqual(self.kith("stop").returncode, 0)
+        self.start()
         done = self.kith("backup", "saved.db")
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual(self.kith("stop").returncode, 0)
@@ -209,7 +212,7 @@ class Protect(InFolder):
     def test_it_keeps_the_storage_key_of_the_file_that_it_replaces(self):
         self.init()
         self.init("--force", *GOOGLE, *WIKI)
-        self.assertIn("storage: { keys: { current: <kith.journal-key> }", self.config.read_text())
+        self.assertIn("storage: { keys: { current: <kith.journal-key> } }", self.config.read_text())
         self.assertEqual(self.kith("validate").returncode, 0)
 
     def test_force_keeps_a_copy_of_each_file_that_it_changes(self):
@@ -270,9 +273,7 @@ class Secrets(InFolder):
         self.write_secrets(before)
         printed = self.init(*GOOGLE, "--client", "grafana=https://grafana.example.test/back")
         self.assertIn("the value of grafana.secret", printed)
-        added = {name: json.dumps(self.stored(name)) for name in ("google.secret", "kith.journal-key")}
-        after = before + "\n" + "".join(f"    {name}: {value}\n" for name, value in added.items())
-        self.assertEqual(self.stored("google.secret"), SECRET)
+        after = f"{before}\n    google.secret: {json.dumps(SECRET)}\n"
         self.assertEqual((self.secrets.read_text(), self.secrets.stat().st_mode & 0o777), (after, 0o640))
         self.init("--force", *GOOGLE, *WIKI, typed="")
         refused = self.kith("init", "--force", *GOOGLE, *WIKI, KITH_CLIENT_SECRET="another")

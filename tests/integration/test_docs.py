@@ -22,8 +22,7 @@ class Documentation(unittest.TestCase):
         for variable in re.findall(r"{{ *env\.(DEMO_\w+) *}}", text):
             env[variable] = "/tmp/none.key" if variable.endswith("KEY") else str(20000 + len(env))
         for secret in re.findall(r"<([\w.-]+)>", text):
-            is_key = "psk" in secret or secret == "kith.journal-key"
-            value = new_psk() if is_key else password_hash("x") if secret.startswith("demo.") else "secret"
+            value = new_psk() if "psk" in secret else password_hash("x") if secret.startswith("demo.") else "secret"
             if secret.startswith("saml."):
                 value = (ROOT / "tests" / "config" / "tls" / secret.replace("saml", "front")).read_text()
             env["KITH_SECRET_" + re.sub(r"\W", "_", secret).upper()] = value

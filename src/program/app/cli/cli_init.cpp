@@ -193,7 +193,6 @@ class FirstSetup {
     KITH_TRY(const Journey journey, choose_journey(interview));
     KITH_TRY_VOID(journey.plan(interview, secrets_, plan_));
     if (plan_.is_full || plan_.has_database) secrets_.generate_node_keys();
-    secrets_.generate("kith.journal-key");  // every file has it, for its backups
     for (const FirstFile& file : plan_.other_files) KITH_TRY_VOID(check_free(file.path));
     return interview.finish();
   }

@@ -74,10 +74,6 @@ config::Node* made_node_at(config::Node& root, std::string_view path) {
   return node;
 }
 
-constexpr config::LevelRule kBackupsBringDatabase{
-    "backups_bring_database", Release::v0_5, RuleScope::from_its_level,
-    "storage.backups.every gives a single node a database", "remove that key"};
-
 // Several nodes may start in one folder, from the environment or from one file.
 std::string default_database(const admin::ClusterBlock& block, const std::string& file,
                              const std::string& folder) {
@@ -247,12 +243,14 @@ void complete_control_plane(Config& config, const std::string& file, config::Rea
   admin::ControlPlaneConfig& plane = config.control_plane;
   if (!reader.has("http.address") && (reader.has("server") || reader.has("cluster")))
     config.gateway.http.port = plane.server.port;
-  const bool wants_backups = plane.storage.backups.every > 0s && config.clusters.empty() &&
-                             config::holds(kBackupsBringDatabase, reader.around().compatibility);
-  plane.enabled = wants_backups || plane.cluster.enabled || !plane.server.master_key.empty() ||
+  plane.enabled = plane.cluster.enabled || !plane.server.master_key.empty() ||
                   !plane.admin.connector.empty() || !plane.storage.path.empty() ||
                   !plane.storage.cluster.empty() || gateway::has_scim(config.gateway.connectors) ||
                   config.source == Config::Source::cluster;
+  if (!plane.enabled && plane.storage.backups.every > 0s && config.clusters.empty()) {
+    plane.enabled = config::holds("backups_bring_database", reader.around().compatibility);
+    reader.note_change(config::change_by("backups_bring_database", "storage.backups.every"));
+  }
   config.gateway.master_key = plane.server.master_key;
   config.state_path = plane.storage.path;
   if (config.state_path.empty())

@@ -37,6 +37,7 @@ storage:
 // In a cluster the journal has this key, and so it encrypts the root secrets without being named here.
 constexpr const char* kInitStorageKeys =
     "  keys: { current: <kith.journal-key> }   # encrypts the root secrets, stored API keys and backups\n";
+constexpr const char* kShortStorageKeys = "storage: { keys: { current: <kith.journal-key> } }\n";
 constexpr const char* kShortStorage =
     "storage: { keys: { current: <kith.journal-key> }, backups: { every: 24h } }\n";
 
@@ -95,12 +96,12 @@ void fill_placeholder(std::string& text, std::string_view placeholder, const std
 
 // What the node has encrypted with this key must stay readable under the file that replaces its own.
 bool had_storage_key(const FirstNode& node) {
-  return std::ranges::any_of(std::array{kInitStorageKeys, kShortStorage}, [&node](const char* line) {
-    return node.replaced.find(line) != std::string::npos;
-  });
+  return std::ranges::any_of(
+      std::array{kInitStorageKeys, kShortStorageKeys, kShortStorage},
+      [&node](const char* line) { return node.replaced.find(line) != std::string::npos; });
 }
 
-std::string short_first_config(const InitPlan& plan) {
+std::string short_first_config(const InitPlan& plan, const FirstNode& node) {
   std::vector<std::string> http{"address: " +
                                 yaml_quoted(plan.listen_host + ":" + std::to_string(plan.listen_port))};
   http.insert(http.end(), plan.http_keys.begin(), plan.http_keys.end());
@@ -116,8 +117,11 @@ std::string short_first_config(const InitPlan& plan) {
     std::vector<std::string> admin{R"(address: "127.0.0.1:9900")"};
     admin.insert(admin.end(), plan.admin_keys.begin(), plan.admin_keys.end());
     text += "admin: { " + joined(admin) + " }\nserver: { master_key: <kith.master-key> }\n";
+    text += kShortStorage;
+  } else if (had_storage_key(node)) {
+    text += kShortStorageKeys;
   }
-  return text + kShortStorage + plan.blocks;
+  return text + plan.blocks;
 }
 
 std::string full_http_block(const InitPlan& plan, int offset) {
@@ -180,7 +184,7 @@ std::string full_first_config(const InitPlan& plan, const FirstNode& node) {
 std::string yaml_quoted(std::string_view text) { return json::serialize(json::value(text)); }
 
 std::string first_config(const InitPlan& plan, const FirstNode& node) {
-  const std::string text = plan.is_full ? full_first_config(plan, node) : short_first_config(plan);
+  const std::string text = plan.is_full ? full_first_config(plan, node) : short_first_config(plan, node);
   // They come last, so that one more line at the end of the file is one more application.
   return plan.apps.empty() ? text : text + "apps:\n" + plan.apps;
 }
