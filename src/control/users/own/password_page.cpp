@@ -440,7 +440,9 @@ Task<Result<void>> OwnService::claim_first_factor(gateway::RequestContext& conte
   }
   // Either choosing the passkey has used the link up, or another browser has been faster.
   const std::optional<OwnUser> user = directory_.by_key(key);
-  if (!user || !is_invited(*user)) co_return dead_link();
+  if (!user || !directory_.password_hash(key).empty() ||
+      parts_.records.factors()->is_enrolled(user->to_identity()))
+    co_return dead_link();
   co_return Result<void>();
 }
 
