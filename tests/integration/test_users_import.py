@@ -191,6 +191,7 @@ class Importing(OwnTest, SharedClusterTest):
             ("just words\n", "expected Authelia's users file"),
             ("Work Email;Team\nx@example.test;web\n", "username or email. The header has: Work Email, Team"),
             ("ann,my secret word\n", "expected Authelia's users file"),
+            ("ismail,my secret word\n", "expected Authelia's users file"),
             ("username,email\n", "nobody to import"),
             ('username,name\nx,"open\n', "1:2: error: a quotation mark is not closed"),
             ("username,email,uidNumber\nTotal,,3006\n", "1:2: error: this looks like a row of sums"),

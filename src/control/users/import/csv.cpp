@@ -203,7 +203,8 @@ std::string titles_in_csv(std::string_view text) {
   };
   const auto is_telling = [](const std::string& cell) {
     const std::string title = lower(cell);
-    return title.ends_with("mail") || title.ends_with("name") || title.ends_with("address");
+    const bool is_mail = title == "mail" || title.ends_with("email") || title.ends_with("-mail");
+    return is_mail || title.ends_with("name") || title.ends_with("address");
   };
   std::vector<std::string> titles;
   for (const char separator : kCsvSeparators) {
