@@ -376,6 +376,14 @@ class ChangedFile(BridgeTest):
         self.rewrite(added=self.bridge.mock())
         self.assertEqual(value(self.bridge.client("added").initialize(), "count"), 1)
 
+    def test_one_that_lacks_a_secret_applies_when_the_secret_is_added(self):
+        self.run_.path("secrets.yaml", "secrets: {other: x}\n", 0o600)
+        self.start()
+        self.rewrite(added={"command": self.bridge.mock(), "env": {"KEY": "<added.key>"}})
+        self.assertIn("changed file is refused", error_of(self.bridge.client("added").send("initialize", **HELLO)))
+        self.run_.path("secrets.yaml", "secrets: {added.key: value}\n", 0o600)
+        self.assertEqual(value(self.bridge.client("added").initialize(), "count"), 1)
+
 
 class BehindTheGateway(BridgeTest):
     def start_gateway(self, app):

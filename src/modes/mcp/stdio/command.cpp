@@ -44,9 +44,10 @@ std::vector<std::string> isolation_warnings(const admin::Invocation& call, const
         "another user");
   } else if (readable != of_nodes.end()) {
     warnings.push_back("servers can read a node's " + *readable + "; run the bridge under another user");
-  } else if (platform::may_write(path) || platform::may_write(folder)) {
-    warnings.push_back("servers can change " + path + "; give it and its folder to another user");
   }
+  if (!platform::is_root() && (platform::may_write(path) || platform::may_write(folder)))
+    warnings.push_back("servers can change " + path +
+                       ", whose commands then run without a restart; give it and its folder to another user");
   if (platform::available_confinement() == platform::Confinement::none)
     warnings.emplace_back(
         "this system offers no Landlock, so a server can read the variables and the memory "
@@ -97,7 +98,11 @@ LiveFile::Source source_at(const admin::Invocation& call, const std::string& pat
       return Error(Code::invalid, "the bridge's file is not valid", Side::config);
     return file;
   };
-  return {[path, stamp = around.stamp] { return stamp ? stamp(path) : ""; }, read};
+  // A file that was refused for a missing secret becomes valid when the secret is added.
+  const auto stamp = [path, secrets = around.directory + "/secrets.yaml", of = around.stamp] {
+    return of ? of(path) + of(secrets) : "";
+  };
+  return {stamp, read};
 }
 
 Result<void> run_bridge(const admin::Invocation& call) {
