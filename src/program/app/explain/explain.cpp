@@ -178,7 +178,9 @@ Result<ExplainedUser> user_of(const gateway::GatewayConfig& config, const Explai
   if (auto local = first_local_user(config, connectors, options.user))
     user.identities.push_back(std::move(*local));
   if (auto found = identities_in(config, session); !found.empty()) user = {std::move(found), "session"};
-  if (user.identities.empty() && std::ranges::count(connectors, find_string(session, "connector")) > 0)
+  const std::string_view status = find_string(session, "status");
+  if (user.identities.empty() && status != "disabled" && status != "gone" &&
+      std::ranges::count(connectors, find_string(session, "connector")) > 0)
     user = {{identity_in_record(session)}, "user record"};
   if (user.identities.empty())
     user = {{identity_named(connectors.front(), options.user.empty() ? "somebody" : options.user)},
