@@ -1,4 +1,4 @@
-"""Real processes on this machine: what the demo, the tests and the benchmarks start and watch.
+"""Real processes on this machine: what the tests and the benchmarks start and watch.
 
   process    a place for one run: temporary folder, free ports, child processes that end with it
   cluster    kith nodes: their configuration files, start, kill -9, SIGTERM, /status
