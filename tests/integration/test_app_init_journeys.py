@@ -121,6 +121,12 @@ class Protect(InFolder):
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("disabled", self.kith("users", "show", "alice").stdout)
 
+    def test_a_schedule_of_backups_without_a_database_draws_a_warning(self):
+        self.init(*GOOGLE, *WIKI)
+        self.config.write_text(self.config.read_text() + "storage: { backups: { every: 24h } }\n")
+        done = self.kith("validate")
+        self.assertRegex(done.stdout + done.stderr, "has no effect .* storage.sqlite.path to .*/data/kith.db")
+
     def test_a_refused_client_secret_needs_attention_until_a_login_succeeds(self):
         realm, browser, wiki = self.start_behind_entra_id()
         realm.replies["token"] = lambda _: (401, {"error": "invalid_client", "error_description": "AADSTS7000215"}, {})
@@ -150,6 +156,9 @@ class Protect(InFolder):
             self.assertEqual(self.kith("users", "invite", name, "--groups", group).returncode, 0)
             told = json.loads(self.kith("explain", "wiki.example.test", "--user", name, "-o", "json").stdout)
             self.assertEqual((told["decision"], told["users"][0]["claims_from"]), (decision, "user record"))
+        self.assertEqual(self.kith("users", "disable", "ann").returncode, 0)
+        told = json.loads(self.kith("explain", "wiki.example.test", "--user", "ann", "-o", "json").stdout)
+        self.assertEqual(told["decision"], "deny")
 
     def test_a_session_is_listed_with_the_name_and_address_that_applications_get_from_entra_id(self):
         _, browser, wiki = self.start_behind_entra_id()

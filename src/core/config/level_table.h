@@ -303,8 +303,6 @@ inline constexpr LevelRule kLevelRules[] = {
     {"masked_url_queries", Release::v0_5, RuleScope::extended,
      "kith config show masks a URL's query, unless the node's file holds it",
      "read it from its variable, or from kith config get"},
-    {"backups_bring_database", Release::v0_5, RuleScope::from_its_level,
-     "storage.backups.every gives a single node a database", "remove that key"},
 };
 
 }  // namespace kith::config

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <fstream>
+#include <functional>
 #include <iostream>
 
 #include "app/cli/cli_node.h"
@@ -58,11 +59,13 @@ std::string outlook_text(const json::object& plan) {
 
 class BackupClient {
  public:
-  BackupClient(Shell& shell, const NodeOptions& options, std::string socket)
+  BackupClient(Shell& shell, const NodeOptions& options, std::string socket,
+               std::function<std::string()> database_advice)
       : shell_(shell),
         options_(options.backup),
         wants_json_(options.format == "json"),
-        socket_(std::move(socket)) {}
+        socket_(std::move(socket)),
+        database_advice_(std::move(database_advice)) {}
 
   Result<int> back_up() {
     const bool is_file = options_.file != "-";
@@ -118,10 +121,8 @@ class BackupClient {
     if (answer->status / 100 == 2) return std::move(answer->body);
     std::string words(find_string(answer->body, "error"));
     if (words.starts_with("this version of kith has nothing at"))
-      words =
-          "the node has no backups: it needs a master key, a cluster block or storage.sqlite.path. On a "
-          "single node of level 0.5, it is enough to add `storage: { backups: { every: 24h } }` and to "
-          "restart";
+      words = "the node has no backups: it needs a master key, a cluster block or storage.sqlite.path" +
+              database_advice_();
     if (answer->status == 503) return Error(Code::unavailable, std::move(words));
     return Error(Code::invalid, words + other_version_note(shell_, socket_));
   }
@@ -227,6 +228,7 @@ class BackupClient {
   const BackupOptions& options_;
   const bool wants_json_;
   const std::string socket_;
+  const std::function<std::string()> database_advice_;
 };
 
 int exit_status_of(Shell& shell, const Result<int>& status) {
@@ -237,14 +239,25 @@ int exit_status_of(Shell& shell, const Result<int>& status) {
 
 }  // namespace
 
+// The state folder is named after the database, so any other path would leave it behind.
+std::string NodeCommands::database_advice() const {
+  if (!options_.socket.empty()) return "";
+  const std::string path = load_from_sources(source_, shell_.around, nullptr).config.state_path;
+  if (path.empty()) return "";
+  return ". Set `storage: { sqlite: { path: " + json::serialize(json::value(path)) +
+         " }, backups: { every: 24h } }` and restart";
+}
+
 int NodeCommands::backup() {
   const auto at = socket();
-  return exit_status_of(shell_, at ? BackupClient(shell_, options_, *at).back_up() : at.error());
+  const auto advice = [this] { return database_advice(); };
+  return exit_status_of(shell_, at ? BackupClient(shell_, options_, *at, advice).back_up() : at.error());
 }
 
 int NodeCommands::restore() {
   const auto at = socket();
-  return exit_status_of(shell_, at ? BackupClient(shell_, options_, *at).restore() : at.error());
+  const auto advice = [this] { return database_advice(); };
+  return exit_status_of(shell_, at ? BackupClient(shell_, options_, *at, advice).restore() : at.error());
 }
 
 }  // namespace kith::app

@@ -28,42 +28,42 @@ struct VersionOptions {
 };
 
 struct NodeOptions {
-  std::string socket;              // "": from the configuration
-  std::string format = "text";     // or json
-  std::string node;                // forget: an id, its beginning, or a name
-  std::string session;             // show, revoke: its reference
-  std::string client;              // whose tokens are revoked
-  std::string user, connector;     // sessions of whom; "": of anybody
-  std::string search, status;      // users list
-  int offset = 0;  // likewise
-  bool without_scim = false;       // likewise
-  bool takes_unclaimed = false;    // users purge
-  bool is_dry_run = false;         // likewise
-  std::string reason;              // users disable
-  bool everything = false;         // likewise
+  std::string socket;                           // "": from the configuration
+  std::string format = "text";                  // or json
+  std::string node;                             // forget: an id, its beginning, or a name
+  std::string session;                          // show, revoke: its reference
+  std::string client;                           // whose tokens are revoked
+  std::string user, connector;                  // sessions of whom; "": of anybody
+  std::string search, status;                   // users list
+  int offset = 0;                               // likewise
+  bool without_scim = false;                    // likewise
+  bool takes_unclaimed = false;                 // users purge
+  bool is_dry_run = false;                      // likewise
+  std::string reason;                           // users disable
+  bool everything = false;                      // likewise
   std::map<std::string, std::string> own_user;  // users invite, edit: the fields that were given
   std::vector<std::string> claims;              // likewise, as NAME=VALUE
   std::vector<std::string> import_files;        // users import
-  bool everybody = false;          // revoke
-  int limit = 100;                 // list
-  std::string cache, key;          // cache: its name, and a key in it
-  int database = -1;               // cache; -1: not said
-  std::vector<std::string> kinds;  // monitor: of events; none: all
-  std::string level = "info";      // monitor: the least
-  std::string since;               // monitor: a duration; "": what happens from now on
-  bool no_follow = false;          // monitor: only what has happened
-  std::string bundle;              // debug: the file to create
-  std::string publish, keep;       // roots replace: durations; "": not said
-  std::string profile;             // certificates renew: of TLS
-  int wait_seconds = 180;          // likewise: for the new certificate
-  std::string code;                // acknowledge: of the incidents
-  bool all_incidents = false;      // likewise
-  std::string address;             // join-token: HOST[:PORT]; "": this machine's
-  std::string lifetime = "1h";     // likewise
-  bool takes_standby = false;  // health
-  bool at_once = false;  // roots replace
-  bool is_forced = false;  // restart
-  std::map<std::string, std::string> access;  // access: the parameters of the route
+  bool everybody = false;                       // revoke
+  int limit = 100;                              // list
+  std::string cache, key;                       // cache: its name, and a key in it
+  int database = -1;                            // cache; -1: not said
+  std::vector<std::string> kinds;               // monitor: of events; none: all
+  std::string level = "info";                   // monitor: the least
+  std::string since;                            // monitor: a duration; "": what happens from now on
+  bool no_follow = false;                       // monitor: only what has happened
+  std::string bundle;                           // debug: the file to create
+  std::string publish, keep;                    // roots replace: durations; "": not said
+  std::string profile;                          // certificates renew: of TLS
+  int wait_seconds = 180;                       // likewise: for the new certificate
+  std::string code;                             // acknowledge: of the incidents
+  bool all_incidents = false;                   // likewise
+  std::string address;                          // join-token: HOST[:PORT]; "": this machine's
+  std::string lifetime = "1h";                  // likewise
+  bool takes_standby = false;                   // health
+  bool at_once = false;                         // roots replace
+  bool is_forced = false;                       // restart
+  std::map<std::string, std::string> access;    // access: the parameters of the route
   AdminOptions admin;
   BackupOptions backup;
   VersionOptions versions;
@@ -102,7 +102,7 @@ class NodeCommands {
   int export_user();
   int change_own_user(const std::string& action);  // invite, edit or reset; cli_own_users.cpp
   int import_users();                              // likewise
-  int change_user(const std::string& action);  // disable or enable
+  int change_user(const std::string& action);      // disable or enable
   int show_caches();
   int get_from_cache();
   int remove_from_cache();
@@ -125,10 +125,11 @@ class NodeCommands {
   int found();
   int join_token();  // cli_join_token.cpp
   int serve_alone();
-  int debug();    // cli_debug.cpp
+  int debug();  // cli_debug.cpp
 
  private:
   Result<std::string> socket() const;
+  std::string database_advice() const;
   // These four say what is wrong when they return nothing.
   std::optional<std::string> find_socket();
   std::optional<ControlAnswer> send(const std::string& method, const std::string& path, std::string body,

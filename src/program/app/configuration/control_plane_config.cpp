@@ -247,14 +247,13 @@ void complete_control_plane(Config& config, const std::string& file, config::Rea
                   !plane.admin.connector.empty() || !plane.storage.path.empty() ||
                   !plane.storage.cluster.empty() || gateway::has_scim(config.gateway.connectors) ||
                   config.source == Config::Source::cluster;
-  if (!plane.enabled && plane.storage.backups.every > 0s && config.clusters.empty()) {
-    plane.enabled = config::holds("backups_bring_database", reader.around().compatibility);
-    reader.note_change(config::change_by("backups_bring_database", "storage.backups.every"));
-  }
   config.gateway.master_key = plane.server.master_key;
   config.state_path = plane.storage.path;
   if (config.state_path.empty())
     config.state_path = default_database(plane.cluster, file, reader.around().directory);
+  if (!plane.enabled && plane.storage.backups.every > 0s && config.clusters.empty())
+    reader.warn_at("storage.backups.every",
+                   "has no effect without a database: set storage.sqlite.path to " + config.state_path);
   if (!plane.enabled) return;
   plane.storage.path = config.state_path;
   plane.storage.backups.is_chosen = reader.has("storage.backups.every");
