@@ -46,7 +46,8 @@ class Guesses(SpendingTest):
         self.assertEqual(by_model, {"gpt-5": 0, "gpt-91-sol": 1})
         self.assertEqual({one["model"] for one in self.records(2) if one["estimated"]}, {"gpt-91-sol"})
         self.assertEqual(self.warnings_about("east/gpt-91-sol"), {"llm_prices_guessed"})
-        self.assertIn("cached_input_per_mtok:=", "".join(node.command("status").stdout for node in self.nodes))
+        # Only the node that served the call warns, and the command reaches just one node of this file.
+        self.assertIn("cached_input_per_mtok:=", str([control(node, "/status") for node in self.nodes]))
         self.assertIn('"status":"ok"', self.nodes[0].command("admin", "models", "refresh").stdout)
 
         self.put("model-pricing", "east/gpt-91-sol", PRICE)
