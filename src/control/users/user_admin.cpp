@@ -227,6 +227,8 @@ runtime::Task<std::vector<UserRecord>> UserAdmin::find_named(std::string connect
 }
 
 runtime::Task<UserAdmin::Named> UserAdmin::resolve(std::string connector, std::string name) {
+  // A login at another node may just have given the user this name, and Redis pushes nothing.
+  co_await parts_.store.catch_up(parts_.loop);
   Named named;
   runtime::Task<std::vector<UserRecord>> finding = find_named(connector, name);
   named.users = co_await std::move(finding);
