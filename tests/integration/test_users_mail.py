@@ -388,6 +388,37 @@ class OneNode(MailTest):
         smtp.wait_for("ann@example.test")  # a node sends in order
         self.assertEqual(len(smtp.of("late@example.test")), 2)
 
+    def test_a_repeated_import_renews_the_expired_invitations_of_its_people(self):
+        smtp, clock = self.server(), ShiftedClock(self.run_, "a")
+        self.start(smtp.configure, clock.environment)
+        names = ("late", "done", "barred", "reset", "namesake", "unlisted")
+        rows = "username,email\n" + "".join(f"{name},{name}@example.test\n" for name in names)
+        self.kith("users", "import", self.run_.path("staff.csv", rows))
+        for name in ("done", "reset"):
+            self.post(link_in(smtp.of(f"{name}@example.test")[0]))
+        self.kith("users", "reset-password", "reset")
+        self.kith("users", "disable", "barred")
+        clock.set(73 * 3600)
+        self.assertRegex(self.kith("users", "list", "--search", "late"), r"late .* link_expired ")
+        again = self.run_.path("again.csv", rows.replace("namesake@", "other@").split("unlisted")[0])
+        self.assertIn("invitations to renew: 1\n", self.kith("users", "import", "--dry-run", again))
+        self.assertIn("invitations renewed: 1\ninvitations sent by mail: 1\n", self.kith("users", "import", again))
+        self.assertRegex(self.kith("users", "list", "--search", "late"), r"late .* invited ")
+        self.assertNotIn("invitations", self.kith("users", "import", again))
+        self.assertEqual(heading(self.post(link_in(smtp.of("late@example.test")[1]))[1]), "Your account is ready")
+
+    def test_an_import_with_resend_mails_what_a_failing_server_has_not_taken(self):
+        smtp = self.server()
+        self.start(lambda config: smtp.configure(config, password="wrong"))
+        file = self.run_.path("staff.csv", "email\nann@example.test\n")
+        report = json.loads(self.kith("users", "import", file, "-o", "json"))
+        self.assertIn("--resend", report["problems"][-1]["message"])
+        self.reload(smtp.configure)
+        self.assertIn("invitations sent by mail: 1", self.kith("users", "import", "--resend", file))
+        self.assertEqual(self.post(report["invitations"][0]["link"])[1].status, 404)
+        self.assertEqual(heading(self.post(link_in(smtp.of("ann@example.test")[0]))[1]), "Your account is ready")
+        self.assertNotIn("invitations", self.kith("users", "import", "--resend", file))
+
     def test_without_mail_the_page_says_whom_to_ask(self):
         self.start(lambda config: config.update(pages={"contact": "IT <it@example.test>"}))
         browser = self.browser(self.cluster)

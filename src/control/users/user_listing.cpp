@@ -9,7 +9,7 @@
 #include "gateway/config.h"
 #include "identity/factors/store.h"
 #include "identity/ldap/names.h"
-#include "users/own/own_directory.h"
+#include "users/own/own_service.h"
 #include "users/scim/service.h"
 #include "users/user_admin.h"
 
@@ -136,7 +136,12 @@ json::object UserAdmin::view_of(const UserRecord& user) const {
                     {"subject", user.subject},  {"username", user.username},
                     {"name", shown.name},       {"email", shown.email},
                     {"status", status},         {"disabled_by", std::move(causes)}};
-  if (stored_own_link(parts_.store.table(), key).value_or(OwnLink()).is_invitation) view["invited"] = true;
+  if (const std::optional<OwnLink> link = stored_own_link(parts_.store.table(), key)) {
+    if (link->is_invitation) view["invited"] = true;
+    const std::optional<OwnUser> own = stored_own_user(parts_.store.table(), key);
+    if (own && has_link_ended(&parts_.records, *own, *link, parts_.loop.wall_now()))
+      view["link_expired"] = true;
+  }
   if (is_in_scim && is_recorded) view["scim"] = *is_in_scim ? "matched" : "missing";
   // A SCIM user who has never logged in may have the id of an erased user, and with it that user's
   // placeholder record.

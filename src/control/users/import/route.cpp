@@ -65,15 +65,11 @@ class OwnService::Import {
       // Those who were written before it stopped still need their links.
       if (!written) problems_.error("the import", written.error().message());
     }
-    json::object report{{"applied", is_applied},
-                        {"connector", settings_->name},
-                        {"created", created_},
-                        {"existing", existing_},
-                        {"apps", apps_},
-                        {"passkeys", passkeys_},
-                        {"roles", std::move(roles_)},
-                        {"problems", problems_.list()},
-                        {"invitations", std::move(invitations_)}};
+    json::object report{{"applied", is_applied},        {"connector", settings_->name},
+                        {"created", created_},          {"existing", existing_},
+                        {"renewed", renewed_},          {"apps", apps_},
+                        {"passkeys", passkeys_},        {"roles", std::move(roles_)},
+                        {"problems", problems_.list()}, {"invitations", std::move(invitations_)}};
     if (is_applied) confirmation_.add_to(report);
     if (!is_applied) report["to_mail"] = to_mail_;
     co_return report;
@@ -87,8 +83,8 @@ class OwnService::Import {
   runtime::Task<Result<void>> read() {
     // A mistyped dry_run must not write.
     for (const auto& [name, value] : request_.query)
-      if (name != "dry_run" || (value != "true" && value != "false"))
-        co_return bad_field(name, "the only parameter is dry_run, which is true or false");
+      if ((name != "dry_run" && name != "resend") || (value != "true" && value != "false"))
+        co_return bad_field(name, "the only parameters are dry_run and resend, which are true or false");
     const Result<json::value> parsed = parse_json(request_.body, {.max_bytes = kMaxImportBytes});
     if (!parsed || !parsed->is_object()) co_return bad_field("the body", "expected a JSON object");
     const json::object& body = parsed->get_object();
@@ -115,6 +111,20 @@ class OwnService::Import {
     co_return Result<void>();
   }
 
+  // The report shows the link, so the files must agree with the stored address, or a namesake could get it.
+  // Somebody with a factor may have signed in without the link.
+  bool renews_invitation(const Arrival& arrival, const ImportVerdict& verdict) const {
+    const OwnUser &given = arrival.user, &stored = verdict.user;
+    if (verdict.act != ImportAct::keep || !arrival.is_listed || !gets_link(arrival)) return false;
+    if (!iequals(given.email, stored.email) &&
+        !(given.email.empty() && iequals(given.username, stored.email)))
+      return false;
+    const json::object view = service_.view_of(stored);
+    const std::string_view status = find_string(view, "status");
+    return (status == "link_expired" || (status == "invited" && request_.get("resend") == "true")) &&
+           service_.is_invited(stored) && !parts_.records.factors()->is_enrolled(stored.to_identity());
+  }
+
   runtime::Task<Result<void>> preview() {
     ImportJudge judge(parts_, service_.directory_, routes_->config, *settings_, problems_);
     const bool gives_roles =
@@ -128,8 +138,10 @@ class OwnService::Import {
       const ImportVerdict verdict = judge.judge(arrival);
       if (verdict.act == ImportAct::keep) ++existing_;
       if (verdict.act == ImportAct::create) ++created_;
-      if (verdict.act == ImportAct::create && gets_link(arrival) && !arrival.user.email.empty() &&
-          service_.mailer().is_configured())
+      const bool renews = renews_invitation(arrival, verdict);
+      if (renews) ++renewed_;
+      if ((renews || (verdict.act == ImportAct::create && gets_link(arrival))) &&
+          !verdict.user.email.empty() && service_.mailer().is_configured())
         ++to_mail_;
       if (verdict.act == ImportAct::create && gives_roles) note_gained_role(parts_, arrival, roles_);
       for (const identity::Factor& factor : verdict.factors)
@@ -164,6 +176,9 @@ class OwnService::Import {
 
   void plan(const Arrival& arrival, ImportVerdict verdict, std::vector<Change>& changes) {
     const bool is_new = verdict.act == ImportAct::create;
+    if (renews_invitation(arrival, verdict))
+      service_.add_link(*settings_,
+                        changes.emplace_back(Change{verdict.user, request_.caller, "own_user.link_made"}));
     if (!is_new && verdict.factors.empty()) return;
     Change& change = changes.emplace_back(
         Change{std::move(verdict.user), request_.caller, is_new ? kCreated : "factor.imported"});
@@ -219,12 +234,14 @@ class OwnService::Import {
   runtime::Task<void> invite() {
     const MonoTime deadline = parts_.loop.now() + kImportMailsFor;
     size_t failures_in_a_row = 0, count = 0;
+    bool has_failed = false;
     for (const Change& change : invited_) {
       Result<bool> mailed = false;
       if (failures_in_a_row < kImportMailFailures && parts_.loop.now() < deadline)
         mailed = co_await service_.mail_link(change);
       if (!mailed) {
         ++failures_in_a_row;
+        has_failed = true;
         problems_.warning(change.user.username, mailed.error().message());
       } else if (*mailed) {
         failures_in_a_row = 0;
@@ -237,6 +254,9 @@ class OwnService::Import {
                                             {"mailed", mailed.value_or(false)}});
       co_await take_turns(++count);
     }
+    if (has_failed)
+      problems_.warning("the import",
+                        "to mail the invitations once mail works, import these users again with --resend");
   }
 
   static constexpr const char* kCreated = "own_user.created";
@@ -248,7 +268,7 @@ class OwnService::Import {
   const Settings* settings_ = nullptr;
   ImportProblems problems_;
   Arrivals arrivals_{problems_};
-  size_t created_ = 0, existing_ = 0, apps_ = 0, passkeys_ = 0, to_mail_ = 0;
+  size_t created_ = 0, existing_ = 0, renewed_ = 0, apps_ = 0, passkeys_ = 0, to_mail_ = 0;
   json::array roles_, invitations_;
   std::vector<Change> invited_;
   std::vector<identity::Identity> with_passkeys_;  // of the present batch

@@ -77,6 +77,7 @@ paths:
       x-role: admin
       parameters:
         - {name: dry_run, in: query, schema: {type: boolean}}
+        - {name: resend, in: query, schema: {type: boolean}, description: "Also renews the invitations that have not expired."}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/UserImport"}}}}
       responses:
         "200": {description: OK, content: {application/json: {schema: {type: object}}}}
@@ -170,6 +171,10 @@ identity::Refusal link_refusal(const identity::Users* users, const OwnUser& user
   return refusal == identity::Refusal::second_factor ? identity::Refusal::none : refusal;
 }
 
+bool has_link_ended(const identity::Users* users, const OwnUser& user, const OwnLink& link, WallTime now) {
+  return link.expires <= now || link_refusal(users, user, link) == identity::Refusal::revoked;
+}
+
 void OwnService::serve(admin::RouteTable& table) {
   using Request = const admin::ControlRequest&;
   const admin::RouteOptions changes{.max_body_bytes = kMaxOwnBody, .audits_itself = true};
@@ -210,7 +215,7 @@ json::object OwnService::view_of(const OwnUser& user) const {
   view["status"] = link ? "invited" : "active";
   const identity::Refusal refusal =
       link ? link_refusal(&parts_.records, user, *link) : identity::Refusal::none;
-  if (link && (link->expires <= parts_.loop.wall_now() || refusal == identity::Refusal::revoked))
+  if (link && has_link_ended(&parts_.records, user, *link, parts_.loop.wall_now()))
     view["status"] = "link_expired";
   if (refusal == identity::Refusal::disabled || !parts_.disabled.of(key).empty()) view["status"] = "disabled";
   view["invited"] = is_invited(user);

@@ -19,6 +19,8 @@ std::string audit_target(const OwnUser& user);
 std::string hash_of_token(std::string_view token);
 // Why the user may not use this invitation or reset link, or Refusal::none. Does not check the link's expiry.
 identity::Refusal link_refusal(const identity::Users* users, const OwnUser& user, const OwnLink& link);
+// Whether the link's time is over, or a disable since it was made has ended it.
+bool has_link_ended(const identity::Users* users, const OwnUser& user, const OwnLink& link, WallTime now);
 
 class OwnService final : public part::Part, public gateway::PasswordPages, public gateway::AccountSection {
  public:

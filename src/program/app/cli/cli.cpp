@@ -460,7 +460,7 @@ void declare_user_commands(CLI::App& app, const Declare& command, NodeOptions& o
   CLI::App* users = add_group(app, "users", "List, inspect, disable and enable users");
   CLI::App* list = command(*users, "list", "List the users", [&] { return node.list_users(); });
   list->add_option("--search", options.search, "Select by a part of a subject, name or e-mail address");
-  list->add_option("--status", options.status, "Select by status")
+  list->add_option("--status", options.status, "Select by status. The active users include the invited ones")
       ->check(CLI::IsMember({"active", "disabled", "gone", "provisioned", "invited"}));
   list->add_flag("--without-scim", options.without_scim, "Select the logins that match no SCIM user");
   list->add_option("--limit", options.limit, "The maximum number of users to list")
@@ -513,6 +513,7 @@ void declare_user_commands(CLI::App& app, const Declare& command, NodeOptions& o
       ->add_option("files", options.import_files, "The users, and any exports of their subjects and factors")
       ->required();
   importing->add_flag("--dry-run", options.is_dry_run, "Only show the problems, and who would gain a role");
+  importing->add_flag("--resend", options.resends, "Also renew the invitations that have not expired");
   add_field(edit, "--username", "username", "A new name to log in with");
   for (CLI::App* sub : {edit, reset_password})
     sub->add_option("user", options.user, "The user's id, subject, user name or e-mail address")->required();

@@ -61,6 +61,9 @@ void print_import(const json::object& report, std::ostream& out) {
     links.add({cell(invitation, "username"), std::string(find_string(invitation, "link"))});
     if (until.empty()) until = cell(invitation, "link_expires_at");
   }
+  if (find_uint(report, "renewed").value_or(0) > 0)
+    out << (is_applied ? "invitations renewed: " : "invitations to renew: ") << cell(report, "renewed")
+        << '\n';
   if (mailed_count > 0) out << "invitations sent by mail: " << mailed_count << '\n';
   if (!is_applied && find_uint(report, "to_mail").value_or(0) > 0)
     out << "invitations that would be sent by mail at once: " << cell(report, "to_mail") << '\n';
@@ -102,9 +105,11 @@ int NodeCommands::import_users() {
                              {"subjects", std::move(input.subjects)},
                              {"apps", std::move(input.apps)},
                              {"passkeys", std::move(input.passkeys)}};
-  std::optional<json::object> report = body_of(send(
-      "POST", is_dry_run ? "/v1/user-imports?dry_run=true" : "/v1/user-imports", json::serialize(request),
-      std::max<Duration>(kImportTimeout, std::chrono::seconds(options_.timeout_seconds))));
+  std::string path = is_dry_run ? "/v1/user-imports?dry_run=true" : "/v1/user-imports?dry_run=false";
+  if (options_.resends) path += "&resend=true";
+  std::optional<json::object> report =
+      body_of(send("POST", path, json::serialize(request),
+                   std::max<Duration>(kImportTimeout, std::chrono::seconds(options_.timeout_seconds))));
   json::array problems = input.problems.list();
   if (!report) {
     print_import_problems(problems, shell_.err);

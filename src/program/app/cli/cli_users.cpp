@@ -66,10 +66,12 @@ int NodeCommands::list_users() {
   if (!body) return kFailed;
   if (print_json(*body)) return kDone;
   json::array users = array_at(*body, "users");
-  for (json::value& user : users)
-    if (json::object* row = user.if_object();
-        row != nullptr && is_true(*row, "invited") && cell(*row, "status") == "active")
-      (*row)["status"] = "invited";
+  for (json::value& user : users) {
+    json::object* row = user.if_object();
+    if (row == nullptr || cell(*row, "status") != "active") continue;
+    for (const char* status : {"invited", "link_expired"})
+      if (is_true(*row, status)) (*row)["status"] = status;
+  }
   shell_.out << table_of_fields(users, {"ID", "USER", "SUBJECT", "CONNECTOR", "STATUS", "NAME", "EMAIL"},
                                 {"id", "username", "subject", "connector", "status", "name", "email"}, "");
   for (const json::value& user : users)
@@ -106,7 +108,7 @@ int NodeCommands::show_user() {
   for (const char* name :
        {"id", "connector", "subject", "immutable_id", "username", "name", "email", "status"})
     shell_.out << name << ": " << cell(*body, name) << '\n';
-  for (const char* name : {"invited", "oidc_sub", "given_name", "family_name", "claims"})
+  for (const char* name : {"invited", "link_expired", "oidc_sub", "given_name", "family_name", "claims"})
     if (body->contains(name)) shell_.out << name << ": " << cell(*body, name) << '\n';
   shell_.out << table_of_fields(array_at(*body, "disabled_by"), {"CAUSE", "ACTOR", "SINCE", "REASON"},
                                 {"cause", "actor", "since", "reason"}, "  ")
