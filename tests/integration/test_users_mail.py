@@ -384,9 +384,14 @@ class OneNode(MailTest):
         clock.set(73 * 3600)
         self.assertNotIn("Ask for a new link", self.post(link)[1].text)
         self.assertEqual(heading(self.ask("late")), "Check your mail")
+        told = smtp.wait_for("late@example.test", 3)
+        self.assertIn("Your invitation has expired", told["Subject"])
+        self.assertNotIn("/.kith/password", told.get_content())
+        self.kith("users", "disable", "late")
+        self.ask("late")
         self.ask(self.member("ann"))
         smtp.wait_for("ann@example.test")  # a node sends in order
-        self.assertEqual(len(smtp.of("late@example.test")), 2)
+        self.assertEqual(len(smtp.of("late@example.test")), 3)
 
     def test_a_repeated_import_renews_the_expired_invitations_of_its_people(self):
         smtp, clock = self.server(), ShiftedClock(self.run_, "a")

@@ -60,12 +60,15 @@ class ForgotRequest {
   void send_link(const std::string& name) {
     const std::optional<OwnUser> user = directory_.by_name(settings_.name, name);
     // The connection's next request waits for this, so a token is made for an unknown name too.
+    ResetLinks links(directory_, node_);
     const std::optional<std::string> token =
-        ResetLinks(directory_, node_).make(user.value_or(OwnUser{settings_.name, name, name}), context_.now);
-    const bool is_sent = user && !user->email.empty() && token && take("u" + user->key(), kResetLinksPerUser);
+        links.make(user.value_or(OwnUser{settings_.name, name, name}), context_.now);
+    const bool has_news = user && (token || links.needs_invitation(*user, context_.now));
+    const bool is_sent = has_news && !user->email.empty() && take("u" + user->key(), kResetLinksPerUser);
+    const char* sent = token ? "sent" : "told that the invitation has expired";
     const char* refusal = !user                 ? "no single user has this name or address"
                           : user->email.empty() ? "the user has no address"
-                          : !token              ? "the user is disabled, or the invitation has ended"
+                          : !has_news           ? "the user is disabled"
                                                 : "the user has had three links in this hour";
     // People type passwords into such fields too, so an unknown name is not logged.
     node_.log.named("users").info("link to reset a password asked for",
@@ -73,20 +76,33 @@ class ForgotRequest {
                                    {"connector", settings_.name},
                                    {"user_id", user ? user->subject : ""},
                                    {"client_ip", context_.client.address.text()},
-                                   {"result", is_sent ? "sent" : refusal}});
+                                   {"result", is_sent ? sent : refusal}});
     if (!is_sent) return;
-    gateway::Mail mail{
-        .kind = "forgot_password",
-        .to = user->email,
-        .name = user->full_name(),
-        .subject = "Reset your password",
-        .lead = "Choose a new password at this link. It works once, for an hour.",
-        .link = gateway::password_page_url(settings_.own_users->origin) + "?" + kResetField + "=" + *token,
-        .facts = gateway::facts_of_request(context_),
-        .closing = "If you did not ask for this, you can ignore it. Your password stays as it is.",
-        .languages = std::string(context_.request().headers.get("Accept-Language"))};
+    gateway::Mail mail = token ? mail_with_link(*token) : mail_of_expired_invitation();
+    mail.to = user->email;
+    mail.name = user->full_name();
     mail.facts.insert(mail.facts.begin(), {"Username:", user->username});
+    mail.languages = context_.request().headers.get("Accept-Language");
     mailer_.send(std::move(mail));
+  }
+
+  // The page cannot say this, or it would tell who has been invited.
+  gateway::Mail mail_of_expired_invitation() const {
+    return {.kind = "invitation_expired",
+            .to = "",
+            .subject = "Your invitation has expired",
+            .lead = "Your account was never set up. Ask your administrator for a new invitation.",
+            .facts = {{"For help, ask:", context_.routes.config.pages.contact}}};
+  }
+
+  gateway::Mail mail_with_link(const std::string& token) const {
+    return {.kind = "forgot_password",
+            .to = "",
+            .subject = "Reset your password",
+            .lead = "Choose a new password at this link. It works once, for an hour.",
+            .link = gateway::password_page_url(settings_.own_users->origin) + "?" + kResetField + "=" + token,
+            .facts = gateway::facts_of_request(context_),
+            .closing = "If you did not ask for this, you can ignore it. Your password stays as it is."};
   }
 
   runtime::Task<void> show(int status, std::string title, std::string message, std::string html) {

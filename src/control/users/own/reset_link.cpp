@@ -40,6 +40,10 @@ bool ResetLinks::has_missed_invitation(const OwnUser& user, WallTime now) const 
          !users_->factors()->is_enrolled(user.to_identity());
 }
 
+bool ResetLinks::needs_invitation(const OwnUser& user, WallTime now) const {
+  return admits(user, now) && has_missed_invitation(user, now);
+}
+
 std::optional<std::string> ResetLinks::make(const OwnUser& user, WallTime now) {
   if (!admits(user, now) || has_missed_invitation(user, now)) return std::nullopt;
   const std::string plain =

@@ -21,6 +21,8 @@ class ResetLinks {
 
   // nullopt for a user who may not sign in, or whose invitation has ended.
   std::optional<std::string> make(const OwnUser& user, WallTime now);
+  // Whether only a new invitation, which an administrator makes, stands between the user and a login.
+  bool needs_invitation(const OwnUser& user, WallTime now) const;
 
   struct Opened {
     OwnUser user;
