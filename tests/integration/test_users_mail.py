@@ -274,6 +274,20 @@ class LostPasskeys(MailTest, SharedClusterTest):
         self.assertTrue(self.subject_of("pia", NEW, node=0))
         self.assertNotIn("link", self.api().call("POST", "/users/pia/reset-factors"))
 
+    def test_a_corrected_address_gets_the_invitation_and_the_wrong_one_loses_it(self):
+        wrong = self.invite("dan", email="dan@exmaple.test")["link"]
+        stranger, begun = self.accept(wrong, passkey="1")
+        self.assertNotIn("link", self.api().call("PUT", "/own-users/dan", {"name": "Dan"}))
+        printed = self.kith("users", "edit", "dan", "--email", "dan@example.test")
+        self.assertIn("mailed to dan@example.test", printed)
+        self.assertGreaterEqual(stranger.present(begun, Passkey(self.run_)).status, 400)
+        self.assertEqual(self.accept(wrong, password=NEW, again=NEW)[1].status, 404)
+        [link] = re.findall(r"http\S+", printed)
+        self.assertEqual(self.mail_with("dan", link)["Subject"], "Corp: Set up your account")
+        self.accept(link, password=NEW, again=NEW)
+        self.assertNotIn("link", self.api().call("PUT", "/own-users/dan", {"email": "daniel@example.test"}))
+        self.assertTrue(self.subject_of("dan", NEW, node=0))
+
     def test_a_disabled_user_gets_no_link_with_a_reset_of_factors_and_later_no_welcome(self):
         self.with_passkey_alone("pat")
         self.kith("users", "disable", "pat")
@@ -432,6 +446,7 @@ class OneNode(MailTest):
         self.assertIn("&lt;it@example.test&gt;", page.text)
         self.assertNotIn("<form", page.text)
         self.assertIs(self.invite("ann", email="ann@example.test")["mailed"], False)
+        self.assertNotIn("link", self.api().call("PUT", "/own-users/ann", {"email": "anne@example.test"}))
 
     def test_keys_that_cannot_work_are_refused(self):
         config = {"http": {"address": "127.0.0.1:8080"}}

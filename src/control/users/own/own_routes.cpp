@@ -50,7 +50,7 @@ paths:
   /own-users/{id}:
     put:
       operationId: editOwnUser
-      summary: Changes the fields that the body names.
+      summary: Changes the fields that the body names. With `mail`, a new `email` replaces an unused `link`.
       x-role: admin
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -326,6 +326,19 @@ void OwnService::add_link(const Settings& settings, Change& change) {
       gateway::password_page_url(http::parse_url(settings.own_users->origin)->origin()) + "?token=" + token;
 }
 
+// For a user whose address changes. Whoever reads the former mailbox may hold their unused link.
+void OwnService::redirect_link(const Settings& settings, Change& change) {
+  const json::object view = view_of(change.user);
+  const std::string_view status = find_string(view, "status");
+  const bool is_enrolled = parts_.records.factors()->is_enrolled(change.user.to_identity());
+  if (status != "invited" && (status != "link_expired" || is_enrolled)) return;
+  // The enrollment of a passkey that the former link has begun would go on without it.
+  if (!is_enrolled)
+    change.versions.push_back(
+        directory_.end_of_logins_row(change.user, agreed_time(parts_.store, parts_.loop)));
+  add_link(settings, change);
+}
+
 Result<OwnService::Change> OwnService::plan_creation(const admin::ControlRequest& request) {
   Change change{{}, request.caller, "own_user.created"};
   OwnUser& user = change.user;
@@ -358,7 +371,7 @@ Result<OwnService::Change> OwnService::plan_creation(const admin::ControlRequest
   return change;
 }
 
-Result<OwnService::Change> OwnService::plan_edit(const admin::ControlRequest& request) const {
+Result<OwnService::Change> OwnService::plan_edit(const admin::ControlRequest& request) {
   KITH_TRY(const OwnUser former, find_target(request));
   KITH_TRY(const Settings* settings, settings_for_change(former.connector));
   Change change{former, request.caller, "own_user.updated"};
@@ -368,6 +381,7 @@ Result<OwnService::Change> OwnService::plan_edit(const admin::ControlRequest& re
     KITH_TRY_VOID(check_release("a given or family name, or claims"));
   KITH_TRY(change.warnings, check_clashes(*settings, change.user, former));
   change.versions.push_back(directory_.profile_row(change.user, parts_.loop.wall_now()));
+  if (mailer().is_configured() && !iequals(change.user.email, former.email)) redirect_link(*settings, change);
   return change;
 }
 

@@ -81,13 +81,14 @@ class OwnService final : public part::Part, public gateway::PasswordPages, publi
                                                  const OwnUser& former) const;
   void give_subject(OwnUser& user);
   void add_link(const Settings& settings, Change& change);
+  void redirect_link(const Settings& settings, Change& change);
   gateway::Mailer& mailer() const;
   // Once the change is written. nullopt without `mail:` or an address, and for a link that will never work.
   std::optional<gateway::Mail> mail_with_link(const Change& change) const;
   // Sends that, and says whether there was one. The change outlives the task.
   runtime::Task<Result<bool>> mail_link(const Change& change);
   Result<Change> plan_creation(const admin::ControlRequest& request);
-  Result<Change> plan_edit(const admin::ControlRequest& request) const;
+  Result<Change> plan_edit(const admin::ControlRequest& request);
   Result<Change> plan_reset(const admin::ControlRequest& request);
   runtime::Task<admin::ControlReply> apply(Result<Change> change, int status);
   runtime::Task<Result<WallTime>> apply_password(const NewPassword& wanted);
