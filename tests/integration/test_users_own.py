@@ -7,6 +7,7 @@ import shutil
 from harness.admin import API, MASTER_KEY, Api
 from harness.cluster import PASSWORD
 from harness.config_keys import run_changed
+from harness.mock_provider import MockProvider
 from harness.process import run_tool, wait_until
 from harness.testing import ProcessTest, SharedClusterTest, program, seen_headers
 
@@ -198,6 +199,11 @@ class Apart(OwnTest):
     def start(self, names="a", customize=with_own_users):
         self.cluster = self.make_cluster(names=names, customize=customize).start()
 
+    def provider(self, name):
+        mock = MockProvider(self.run_.ports.next())
+        self.addCleanup(mock.close)
+        return mock.realm(name).connector(name, ORIGIN)
+
     def test_two_nodes_that_give_one_name_away_make_two_users_and_warn(self):
         self.start("ab")
         a, b = self.cluster.nodes
@@ -231,6 +237,14 @@ class Apart(OwnTest):
         link = self.invite("late")["link"]
         wait_until(lambda: self.api().get("/own-users")["users"][0]["status"] == "link_expired", 30, "the expiry")
         self.assertEqual(self.post(link)[1].status, 404)
+
+    def test_an_invitation_at_another_provider_says_what_to_do_there(self):
+        corp = self.provider("corp")
+        self.start(customize=lambda config, node: (with_own_users(config, node), config["connectors"].append(corp)))
+        for connector, words in (("corp", "at that provider.*allow: .*SCIM"), ("crop", "there is no connector crop")):
+            refusal = self.api().send("POST", "/own-users", {"username": "eve", "connector": connector})
+            self.assertEqual(refusal.status, 404)
+            self.assertRegex(refusal.body.decode(), words)
 
     def test_an_htpasswd_file_is_read_as_it_is(self):
         path = self.run_.path("htpasswd", f"# moved\nann:{BCRYPT}\r\nbea:{ARGON2}:a comment\n")

@@ -137,6 +137,22 @@ json::array what_outlasts_a_reset(const UserAdmin::Parts& parts, const OwnUser& 
   return warnings;
 }
 
+// connector: "" = the request names none.
+std::string why_no_own_users(const gateway::GatewayConfig& config, std::string_view connector) {
+  const std::string name = printable(connector);
+  const std::string elsewhere =
+      "To let somebody in, name them or their group in the app's `allow: {users: [...], groups: [...]}`. To "
+      "list people before their first login, have the provider send them by SCIM";
+  if (connector.empty())
+    return "no connector has ownUsers, so people get their accounts at your identity provider. " + elsewhere +
+           ". To keep accounts in Kith, add a connector of the type local with `ownUsers: {}`";
+  const identity::ConnectorSettings* settings = identity::find_settings(config.connectors, connector);
+  if (settings == nullptr) return "there is no connector " + name;
+  if (dynamic_cast<const identity::LocalConnectorConfig*>(settings) != nullptr)
+    return "the connector " + name + " has only the users of the configuration. Add `ownUsers: {}` to it";
+  return "the people of " + name + " get their accounts at that provider, and not from Kith. " + elsewhere;
+}
+
 }  // namespace
 
 const admin::Extension& own_users_extension() {
@@ -244,7 +260,7 @@ Result<const OwnService::Settings*> OwnService::settings_for_change(std::string_
   KITH_TRY_VOID(directory_.check_whole());
   const std::vector<const Settings*> found = own_connectors(*parts_.routes(), connector);
   if (found.empty())
-    return Error(Code::not_found, "there is no such connector of the type local with ownUsers", Side::client);
+    return Error(Code::not_found, why_no_own_users(parts_.routes()->config, connector), Side::client);
   if (found.size() > 1) return bad_field("connector", "several have ownUsers, so name one");
   return found.front();
 }
