@@ -343,7 +343,8 @@ class Subjects(AtSlapd):
         self.assertEqual(
             [one["subject"] for one in users(self.cluster.a, "list", "--search", "JÜR")["users"]], ["jürgen"]
         )
-        self.assertEqual(users(self.cluster.a, "disable", "JÜRGEN")["warnings"], [])
+        [warning] = users(self.cluster.a, "disable", "JÜRGEN")["warnings"]
+        self.assertRegex(warning, "keep their own sessions.*: wiki, web$")
         self.assertEqual(self.attempt("jürgen"), 403)
         self.assertIn(
             "no user is known", users(self.cluster.a, "disable", "jürgn", "--connector", "local")["warnings"][0]

@@ -228,6 +228,28 @@ class Apart(OwnTest):
         self.kith("restore", self.run_.dir / "backup.db")
         self.assertEqual((self.subject_of("ann"), self.post(link)[1].status), (user["subject"], 200))
 
+    def test_a_disable_names_the_applications_with_sessions_of_their_own(self):
+        other = self.provider("other")
+
+        def with_clients(config, node):
+            with_own_users(config, node)
+            config["url"] = ORIGIN
+            config["connectors"].append(other)
+            client = {"type": "oidc", "allow": "everyone", "idps": ["local"]}
+            site = {**client, "redirectURLs": ["https://app.example.test/cb"], "secret": NEW * 2}
+            config["apps"] += [
+                {**site, "name": "git"},
+                {**site, "name": "of-others", "idps": ["other"]},
+                {**client, "name": "agents", "public": True, "registration": {"dynamic": True}},
+                {**client, "name": "cli", "public": True, "redirectURLs": ["http://127.0.0.1/callback"]},
+            ]
+
+        self.start(customize=with_clients)
+        self.invite("leaver")
+        [warning] = self.api().call("POST", "/users/leaver/disable")["warnings"]
+        self.assertRegex(warning, "keep their own sessions and tokens.*: git$")
+        self.assertEqual(self.api().call("POST", "/users/leaver/enable")["warnings"], [])
+
     def test_a_link_expires(self):
         def briefly(config, node):
             with_own_users(config, node)
