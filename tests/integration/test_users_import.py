@@ -151,6 +151,16 @@ class Importing(OwnTest, SharedClusterTest):
         self.assertEqual(self.post(next(word for word in said.split() if "token=" in word))[1].status, 200)
         self.assertTrue(self.subject_of("table3"))
 
+    def test_a_work_address_is_the_address_unless_there_is_a_plain_one(self):
+        self.run_import(
+            "Work Email;Team\nworker@example.test;web\n", "Work Email,Email\nno@example.test,yes@example.test\n"
+        )
+        stored = self.stored()
+        self.assertEqual(
+            [stored[name]["email"] for name in ("worker@example.test", "yes@example.test")],
+            ["worker@example.test", "yes@example.test"],
+        )
+
     def test_the_preview_names_each_problem_and_each_role_and_writes_nothing(self):
         self.invite("held", email="held@example.test", subject="held-subject")
         before = self.stored()
@@ -189,7 +199,7 @@ class Importing(OwnTest, SharedClusterTest):
             (b"PK\x03\x04sheet", "save the sheet as CSV"),
             ("", "is empty"),
             ("just words\n", "expected Authelia's users file"),
-            ("Work Email;Team\nx@example.test;web\n", "username or email. The header has: Work Email, Team"),
+            ("Manager Email;Team\nx@example.test;web\n", "username or email. The header has: Manager Email, Team"),
             ("ann,my secret word\n", "expected Authelia's users file"),
             ("ismail,my secret word\n", "expected Authelia's users file"),
             ("username,email\n", "nobody to import"),

@@ -31,15 +31,33 @@ constexpr std::pair<std::string_view, std::string_view> kColumnTitles[] = {
     {"claims.homeDirectory", " homedirectory "},
     {"claims.loginShell", " loginshell "}};
 
+// These are the address only in a table that has no column `email`. A title that merely ends in "email" is
+// not enough, since the invitation would go to a manager's address too.
+constexpr std::string_view kWorkAddressTitles =
+    " workemail workemailaddress businessemail companyemail corporateemail employeeemail useremail ";
+
+bool is_among_titles(std::string_view title, std::string_view titles) {
+  std::string letters = lower(title);
+  std::erase_if(letters, [](char c) { return (c < 'a' || c > 'z') && !is_digit(c); });
+  return titles.find(" " + letters + " ") != std::string_view::npos;
+}
+
 // "": the column is unknown.
 std::string field_of_column(std::string_view title) {
   if (lower(title).starts_with(kClaimColumn))
     return std::string(kClaimColumn).append(title.substr(kClaimColumn.size()));
-  std::string letters = lower(title);
-  std::erase_if(letters, [](char c) { return (c < 'a' || c > 'z') && !is_digit(c); });
   for (const auto& [field, titles] : kColumnTitles)
-    if (titles.find(" " + letters + " ") != std::string_view::npos) return std::string(field);
+    if (is_among_titles(title, titles)) return std::string(field);
   return "";
+}
+
+std::vector<std::string> fields_of_columns(const std::vector<std::string>& titles) {
+  std::vector<std::string> fields(titles.size());
+  std::ranges::transform(titles, fields.begin(), field_of_column);
+  if (std::ranges::count(fields, "email") > 0) return fields;
+  for (size_t i = 0; i < titles.size(); ++i)
+    if (is_among_titles(titles[i], kWorkAddressTitles)) fields[i] = "email";
+  return fields;
 }
 
 struct CsvRow {
@@ -116,10 +134,8 @@ std::optional<CsvHeader> find_csv_header(std::string_view text) {
       std::optional<CsvRow> row = rows.next();
       if (!row) break;
       CsvHeader header{rows, std::move(*row)};
-      for (const std::string& title : header.row.cells) {
-        header.fields.push_back(field_of_column(title));
-        if (!header.fields.back().empty()) ++header.known_count;
-      }
+      header.fields = fields_of_columns(header.row.cells);
+      header.known_count = header.fields.size() - static_cast<size_t>(std::ranges::count(header.fields, ""));
       const auto rank = [](const CsvHeader& one) { return std::pair(one.known_count, one.fields.size()); };
       if ((header.has("username") || header.has("email")) &&
           (!best || header.known_count > best->known_count ||
