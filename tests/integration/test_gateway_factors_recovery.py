@@ -126,6 +126,15 @@ class WaysIn(OwnUsersWithFactors):
         self.assert_refused(self.alone(lost.passkey), 403, "not registered")
         self.assert_refused(self.recover("ann", lost.codes[0])[1], 403, "wrong or was used")
 
+    def test_removing_the_lost_passkey_signs_the_lost_device_out_and_nobody_else(self):
+        lost, bystander = self.without_password("amy"), self.without_password("art")
+        user, page = self.recover("amy", lost.codes[0])
+        [old] = ids(page)
+        page = user.use(page, self.passkey())
+        self.assertEqual(heading(lost.open(ACCOUNT)), HOME)
+        self.assertEqual(heading(user.send(user.send(page, "remove", id=old), "done")), HOME)
+        self.assertEqual([heading(one.open(ACCOUNT)) for one in (lost, bystander)], ["Sign in", HOME])
+
     def test_who_has_a_password_is_offered_to_remove_the_lost_passkey_too(self):
         [code, *_], user = self.with_password("abe", self.passkey()).codes, self.visitor()
         page = user.send(user.login(ACCOUNT, "abe", PASSWORD), "code", code=code)

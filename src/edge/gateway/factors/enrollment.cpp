@@ -8,6 +8,7 @@
 #include "gateway/login/browser_name.h"
 #include "gateway/mail/account_notice.h"
 #include "gateway/password_pages.h"
+#include "gateway/session/session_body.h"
 #include "identity/factors/webauthn.h"
 #include "identity/own_users.h"
 
@@ -162,6 +163,38 @@ Result<void> CeremonyStep::check_way_in(const identity::Factor& leaving) const {
   return {};
 }
 
+// A session does not record which passkey has opened it. A mark on the user's scope would end this ceremony
+// too, so the sessions are ended one by one, as on the account page.
+CeremonyStep::Done CeremonyStep::end_other_sessions() {
+  const identity::FactorOwner owner = owner_of(ceremony_.user);
+  const store::Key scope = scope_of(owner.connector, owner.subject);
+  const auto is_owner = [&owner](const identity::Identity& one) {
+    return provider_of(one) == owner.connector && one.subject == owner.subject;
+  };
+  std::vector<state::SessionListing> others;
+  state::SessionStore::Seen seen = [&](state::SessionListing& each) {
+    const bool is_this_browsers =
+        each.key == ceremony_.session || (context_.session.live && each.key == context_.session.known->key());
+    if (!is_this_browsers && each.view.state == state::SessionState::live &&
+        std::ranges::count(each.view.record->scopes, scope) > 0) {
+      const Result<SessionBody> body = decode_session_body(each.view.record->body);
+      if (body && std::ranges::any_of(body->identities, is_owner)) others.push_back(each);
+    }
+    return state::SessionStore::Walk::on;
+  };
+  auto visiting = node_.store.visit(codes_.loop, std::move(seen));
+  KITH_CO_TRY_VOID(co_await std::move(visiting));
+  for (const state::SessionListing& other : others) {
+    auto ending = node_.store.revoke(codes_.loop, other.key, state::EndReason::logout,
+                                     other.view.record->expires, context_.routes.config.session.ack,
+                                     codes_.loop.now() + SessionManager::kStoreTimeout);
+    const Result<state::SessionWrite> ended = co_await std::move(ending);
+    if (!ended) co_return ended.error();
+    node_.counters.sessions_revoked.add();
+  }
+  co_return Result<void>();
+}
+
 CeremonyStep::Done CeremonyStep::remove() {
   const auto chosen = std::ranges::find(page_.factors, form_["id"], &identity::Factor::id);
   if (chosen == page_.factors.end() || chosen->kind == Kind::elsewhere) co_return Result<void>();
@@ -173,7 +206,10 @@ CeremonyStep::Done CeremonyStep::remove() {
   for (const identity::Factor& factor : page_.factors)
     if (&factor == &*chosen || (is_last && !factor.is_authenticator())) change.removed.push_back(factor.id);
   auto saving = save(std::move(change));
-  co_return co_await std::move(saving);
+  KITH_CO_TRY_VOID(co_await std::move(saving));
+  // Only now, since until then the lost device could sign in again.
+  if (ceremony_.has_recovered) KITH_CO_TRY_VOID(co_await end_other_sessions());
+  co_return Result<void>();
 }
 
 }  // namespace kith::gateway

@@ -52,7 +52,8 @@ class FactorMarkup {
       case Page::manage: return titled("Security", "", manage(false) + form("done", button("Done", true)));
       case Page::recovered:
         return titled("Replace a lost passkey",
-                      "A lost passkey works until you remove it. Add a new one, and remove the lost one.",
+                      "A lost passkey works until you remove it. Add a new one, and remove the lost one. "
+                      "That also signs you out everywhere else.",
                       passkeys() + form("done", button("Continue", true)));
       case Page::needs_link:
       case Page::none: break;

@@ -56,6 +56,7 @@ class CeremonyStep {
   Done replace_recovery_codes();
   Done rename();
   Done remove();
+  Done end_other_sessions();
   Result<void> check_way_in(const identity::Factor& leaving) const;
   void put_recovery_codes(identity::FactorChange& change);
   identity::FactorChange new_change(const char* action) const;
