@@ -137,6 +137,19 @@ class AfterLogin(ProcessTest):
         sid = claims_of(tokens["id_token"])["sid"]
         wait_until(lambda: sid in [claims_of(one)["sid"] for one in self.listener.logout_tokens], 30, "a logout token")
 
+    def test_the_log_says_why_a_client_was_refused(self):
+        node = self.provider.nodes[1]
+        for name, cause in (
+            ("cli", "public, and has sent a secret"),
+            ("web", "secret is wrong"),
+            ("typo", "no client"),
+        ):
+            party = oidc.RelyingParty(self.provider, name, "not-the-secret", node)
+            self.addCleanup(party.http.close)
+            self.assertEqual(party.redeem("x").json()["error"], "invalid_client")
+            node.wait_log("client refused", cause)
+        self.assertEqual(node.find_log("not-the-secret") + node.find_log("typo"), [])
+
     def exchange(self, token, kind=oidc.ACCESS_TOKEN, **params):
         return self.party("api").token(oidc.EXCHANGE, subject_token=token, subject_token_type=kind, **params)
 

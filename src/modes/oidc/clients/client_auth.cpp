@@ -121,6 +121,19 @@ Task<Result<const Client*>> with_assertion(Services& services, const Params& par
   co_return client;
 }
 
+// The response does not tell these causes apart. An unknown ID is not logged, since it may be a secret in the
+// wrong field.
+Error refuse_secret(const Services& services, const RequestContext& context, const Client* named) {
+  const char* cause = named == nullptr          ? "no client has this ID"
+                      : named->config.is_public ? "the client is public, and has sent a secret"
+                                                : "the secret is wrong or missing";
+  services.log.info("client refused", {{"request_id", context.request_id},
+                                       {"client_id", named != nullptr ? printable(named->id()) : ""},
+                                       {"client_ip", context.client.address.text()},
+                                       {"error", cause}});
+  return invalid_client();
+}
+
 }  // namespace
 
 Task<Result<const Client*>> authenticate_client(Services& services, const RequestContext& context,
@@ -134,13 +147,13 @@ Task<Result<const Client*>> authenticate_client(Services& services, const Reques
       int{has_basic} + int{has_assertion} + int{params.has("client_secret")} > 1)
     co_return invalid_request("The request uses more than one method of client authentication.");
   const crypto::Secret basic = decode_basic(has_basic ? trim(header.substr(6)) : std::string_view());
+  const std::string_view pair = basic.reveal_text();
+  std::string id = params.get("client_id");
+  if (has_basic) id = http::decode_component(pair.substr(0, pair.find(':'))).value_or("");
   if (services.provider.registration_terms != nullptr) {
-    const std::string_view pair = basic.reveal_text();
-    std::string id = params.get("client_id");
-    if (has_basic) id = http::decode_component(pair.substr(0, pair.find(':'))).value_or("");
     const Redirects redirects =
         endpoint == Endpoint::pushed_authorization ? Redirects::needed : Redirects::not_needed;
-    KITH_CO_TRY(registered, co_await find_registered_client(services, context, std::move(id), redirects));
+    KITH_CO_TRY(registered, co_await find_registered_client(services, context, id, redirects));
   }
   const Client* client = nullptr;
   if (has_assertion) {
@@ -150,6 +163,11 @@ Task<Result<const Client*>> authenticate_client(Services& services, const Reques
   } else {
     client = with_secret(services.provider, registered.get(), params.get("client_id"),
                          params.get("client_secret"));
+  }
+  if (client == nullptr && !has_assertion) {
+    const Client* named =
+        registered && registered->id() == id ? registered.get() : services.provider.find_client(id);
+    co_return refuse_secret(services, context, named);
   }
   if (client == nullptr || (params.has("client_id") && params.get("client_id") != client->id()))
     co_return invalid_client();
