@@ -11,6 +11,7 @@ from harness import factors
 from harness.admin import MASTER_KEY, Api
 from harness.cluster import PASSWORD, password_hash
 from harness.factors import LOGIN_HOST, SECURITY, FactorBrowser, Passkey, complaint, heading, shown_secrets, totp
+from harness.process import wait_until
 from harness.testing import SharedClusterTest, seen_headers
 
 ACCOUNT, HOME, LOST = LOGIN_HOST + "/.kith/account", "Your account", "Replace a lost passkey"
@@ -134,6 +135,26 @@ class WaysIn(OwnUsersWithFactors):
         self.assertEqual(heading(lost.open(ACCOUNT)), HOME)
         self.assertEqual(heading(user.send(user.send(page, "remove", id=old), "done")), HOME)
         self.assertEqual([heading(one.open(ACCOUNT)) for one in (lost, bystander)], ["Sign in", HOME])
+
+    def test_each_step_of_a_login_is_logged_with_the_client_and_the_request(self):
+        passkey, user = self.passkey(), self.visitor()
+        self.with_password("lou", passkey)
+        node = self.cluster.a
+        subject = self.api().get("/users/lou")["subject"]
+        page = user.submit(user.login(ACCOUNT, "lou", "wrong"), username="lou", password=PASSWORD)
+        self.assertEqual(heading(user.use(user.send(page, "code", code="wrong-code-wrong-code"), passkey)), HOME)
+        enrollment = ["password accepted", "second factor accepted", "login completed"]
+        expected = [*enrollment, "login refused", "password accepted", "second factor refused", *enrollment[1:]]
+
+        def events():
+            lines = [one for one in node.log_lines() if one.get("user_id") == subject or one.get("user") == "lou"]
+            return [one for one in lines if one["msg"] in expected]
+
+        wait_until(lambda: sorted(one["msg"] for one in events()) == sorted(expected), 60, events)
+        for event in events():
+            self.assertEqual((event["client_ip"], event["connector"]), ("127.0.0.1", "local"))
+            node.wait_log('"request"', f'"{event["request_id"]}"')
+            self.assertTrue(event["request_id"])
 
     def test_who_has_a_password_is_offered_to_remove_the_lost_passkey_too(self):
         [code, *_], user = self.with_password("abe", self.passkey()).codes, self.visitor()

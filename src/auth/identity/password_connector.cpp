@@ -93,7 +93,8 @@ runtime::Task<Result<LoginResult>> PasswordConnector::finish_login(Callback call
   std::string username = callback.params["username"];
   const std::string shown = username.substr(0, kMaxUsernameBytes);
   auto checking = check_form_attempt(username, std::move(password), callback.client);
-  auto verified = co_await note_failure(std::move(username), callback.client, std::move(checking));
+  auto verified = co_await note_outcome(std::move(username), callback.client, std::move(checking),
+                                        remembered[kRememberedRequestId]);
   if (verified) co_return LoginResult(std::move(*verified));
   const Code code = verified.error().code();
   if (verified.error().is(kExpiredPassword))
@@ -116,23 +117,32 @@ runtime::Task<Result<Identity>> PasswordConnector::verify_first_factor(std::stri
                                                                        crypto::Secret password,
                                                                        Claimant client) {
   runtime::Task<Result<Identity>> checking = check_attempt(username, std::move(password), client);
-  return note_failure(std::move(username), client, std::move(checking));
+  return note_outcome(std::move(username), client, std::move(checking));
 }
 
-runtime::Task<Result<Identity>> PasswordConnector::note_failure(std::string username, Claimant client,
-                                                                runtime::Task<Result<Identity>> checking) {
+runtime::Task<Result<Identity>> PasswordConnector::note_outcome(std::string username, Claimant client,
+                                                                runtime::Task<Result<Identity>> checking,
+                                                                std::string request_id) {
   LoginLog::Facts facts;
   facts.user = username.substr(0, kMaxUsernameBytes);
+  facts.client_ip = client.address.text();
   Result<Identity> checked = co_await std::move(checking);
+  if (checked || checked.error().code() == Code::unauthenticated) {
+    log_.info(checked ? "password accepted" : "login refused",
+              {{"request_id", request_id},
+               {"connector", name_},
+               {"user", printable(facts.user)},
+               {"client_ip", facts.client_ip},
+               {checked ? "user_id" : "error", checked ? checked->subject : checked.error().message()}});
+  }
   if (checked && login_log_ != nullptr) login_log_->end_outage(name_);
   if (checked || login_log_ == nullptr) co_return checked;
   if (checked.error().side() == Side::upstream && checked.error().code() != Code::unauthenticated)
     login_log_->note_outage(name_, checked.error().message(), loop_.wall_now());
   facts.outcome = LoginLog::Outcome::failure;
   facts.connector = name_;
-  facts.client_ip = client.address.text();
   facts.cause = checked.error().message();
-  login_log_->note(std::move(facts), loop_.wall_now());
+  login_log_->note(std::move(facts), loop_.wall_now(), std::move(request_id));
   co_return checked;
 }
 
@@ -165,18 +175,16 @@ runtime::Task<Result<Identity>> PasswordConnector::check_attempt(std::string use
   if (!attempt.count(account_of(username))) co_return too_many_attempts();
   const std::string shown = printable(username);
   auto checked = co_await check_password(std::move(username), std::move(password), attempt);
-  if (!checked && checked.error().code() == Code::unauthenticated) {
-    log_.info("login refused", {{"connector", name_}, {"user", shown}, {"error", checked.error().message()}});
-  } else {
-    attempt.refund();
-  }
+  if (checked || checked.error().code() != Code::unauthenticated) attempt.refund();
   if (!checked) co_return checked;
   checked->claims.erase(std::string(kFactorClaim));
   if (checked->acr.empty()) checked->acr = kPasswordContext;
   if (const Result<void> admitted = admit_user(users_, *checked, Proof::login); !admitted) {
     if (is_disabled_user(admitted.error())) co_return disabled_user(Code::unauthenticated);
-    log_.error("login refused",
-               {{"connector", name_}, {"user", shown}, {"error", admitted.error().message()}});
+    log_.error("login refused", {{"connector", name_},
+                                 {"user", shown},
+                                 {"client_ip", client.address.text()},
+                                 {"error", admitted.error().message()}});
     co_return admitted.error();
   }
   co_return checked;

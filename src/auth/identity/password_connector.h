@@ -17,6 +17,9 @@ struct SecondFactor;
 
 inline constexpr size_t kMaxUsernameBytes = 256;
 inline constexpr size_t kMaxPasswordBytes = 1024;
+// Among what finish_login is given as remembered, the id of the request that has posted the form. For the
+// log.
+inline constexpr const char* kRememberedRequestId = "kith_request_id";
 
 class PasswordConnector : public Connector, public PasswordVerifier, public Rechecker {
  public:
@@ -79,8 +82,9 @@ class PasswordConnector : public Connector, public PasswordVerifier, public Rech
                                                   Claimant client);
   runtime::Task<Result<Identity>> check_application_password(std::string username, crypto::Secret password,
                                                              Claimant client);
-  runtime::Task<Result<Identity>> note_failure(std::string username, Claimant client,
-                                               runtime::Task<Result<Identity>> checking);
+  runtime::Task<Result<Identity>> note_outcome(std::string username, Claimant client,
+                                               runtime::Task<Result<Identity>> checking,
+                                               std::string request_id = "");
   Page form(int status, const std::string& state, const std::string& username, std::string_view error) const;
 
   const std::string name_;

@@ -30,7 +30,7 @@ runtime::Task<Result<Identity>> PasswordConnector::verify_password(std::string u
   auto checking = second_factor_->application_passwords && is_application_password(password.reveal_text())
                       ? check_application_password(username, std::move(password), client)
                       : check_with_code(username, std::move(password), client);
-  return note_failure(std::move(username), client, std::move(checking));
+  return note_outcome(std::move(username), client, std::move(checking));
 }
 
 bool PasswordConnector::takes_password_alone() const { return !second_factor_ || users_ == nullptr; }
@@ -41,7 +41,6 @@ runtime::Task<Result<Identity>> PasswordConnector::check_with_code(std::string u
   const std::string_view text = password.reveal_text();
   // Without the factor, a right password gets the response of a wrong one, and counts as many attempts.
   const auto refuse = [&](const std::string& why, int attempt_count) -> Error {
-    log_.info("login refused", {{"connector", name_}, {"user", printable(username)}, {"error", why}});
     for (int i = 0; i < attempt_count; ++i)
       if (!Attempt(*this, client).count(account_of(username))) return too_many_attempts();
     return {Code::unauthenticated, why, Side::client};

@@ -43,7 +43,8 @@ CeremonyStep::Done CeremonyStep::save(identity::FactorChange change) {
   node_.log.named("gateway").info("factors changed", {{"request_id", context_.request_id},
                                                       {"action", action},
                                                       {"connector", ceremony_.user.connector},
-                                                      {"user_id", ceremony_.user.subject}});
+                                                      {"user_id", ceremony_.user.subject},
+                                                      {"client_ip", context_.client.address.text()}});
   if (const auto news = news_of_action(action)) notify_of_change(context_, node_, ceremony_.user, *news);
   KITH_CO_TRY(page_.factors, codes_.store.list(owner_of(ceremony_.user)));
   co_return Result<void>();

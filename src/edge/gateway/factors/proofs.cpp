@@ -37,6 +37,11 @@ void CeremonyStep::prove(const char* method) {
   note_factor(user, codes_.loop.wall_now(), methods);
   if (!is_fallback_login(user)) user.acr = ceremony_.context_class;
   ceremony_.is_proven = true;
+  node_.log.named("gateway").info("second factor accepted", {{"request_id", context_.request_id},
+                                                             {"connector", user.connector},
+                                                             {"user_id", user.subject},
+                                                             {"client_ip", context_.client.address.text()},
+                                                             {"method", method}});
   if (purpose == Purpose::confirmation || page_.count(Kind::passkey) == 0) return;
   const bool is_usual = purpose == Purpose::login || purpose == Purpose::invitation;
   keep_passkey_login(codes_.store, context_.routes, user, ceremony_.began, is_usual);

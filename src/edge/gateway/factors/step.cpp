@@ -248,6 +248,7 @@ void CeremonyStep::note_mistake(const Error& error) {
   node_.log.named("gateway").info("second factor refused", {{"request_id", context_.request_id},
                                                             {"connector", ceremony_.user.connector},
                                                             {"user_id", ceremony_.user.subject},
+                                                            {"client_ip", context_.client.address.text()},
                                                             {"error", error.message()}});
   if (context_.login_log == nullptr || ceremony_.is_proven) return;
   identity::LoginLog::Facts facts = login_facts(ceremony_.user);

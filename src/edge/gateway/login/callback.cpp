@@ -21,6 +21,7 @@
 #include "identity/authentication.h"
 #include "identity/factors/proof.h"
 #include "identity/page_parts.h"
+#include "identity/password_connector.h"
 #include "identity/users.h"
 #include "runtime/within.h"
 
@@ -170,6 +171,7 @@ runtime::Task<void> LoginFlow::complete(RequestContext& context, identity::Conne
     for (auto& entry : remembered)
       if (entry.second == transaction.state) entry.second = state;
   }
+  remembered[identity::kRememberedRequestId] = context.request_id;
   const bool remembers = asks_to_be_remembered(context, callback.params);
   auto finishing = connector.finish_login(std::move(callback), std::move(remembered));
   auto result =
@@ -237,6 +239,10 @@ runtime::Task<Result<std::string>> LoginFlow::create_session(RequestContext& con
   auto creating = sessions_.create(context.session, std::move(identity), context.now, cookie_scope(context));
   auto created = co_await std::move(creating);
   if (!created) co_return std::move(created).error();
+  log_.info("login completed", {{"request_id", context.request_id},
+                                {"connector", facts.connector},
+                                {"user_id", facts.subject},
+                                {"client_ip", context.client.address.text()}});
   note_login(context, std::move(facts));
   if (created->former && created->former->was_live)
     scope_.spawn(sessions_.follow(created->key, *created->former, scope_.stop_token()));
@@ -391,7 +397,9 @@ runtime::Task<void> LoginFlow::recover(RequestContext& context, identity::Connec
   note_failed_login(context,
                     cause.empty() ? "the login has expired, or was begun in another browser" : cause);
   if (!cause.empty()) {
-    log_.warn("login failed", {{"request_id", context.request_id}, {"error", cause}});
+    log_.warn(
+        "login failed",
+        {{"request_id", context.request_id}, {"client_ip", context.client.address.text()}, {"error", cause}});
     notice.title = "Signing in needs cookies";
     notice.message = "Your browser did not send the cookie of this login. For the administrator: " + cause;
   } else if (!keeps_cookies) {
@@ -410,6 +418,7 @@ runtime::Task<void> LoginFlow::fail(RequestContext& context, const Error& error,
     note_failed_login(context, error.message());
     if (status >= 500) note_login_outage(context, error);
     log_.warn("login failed", {{"request_id", context.request_id},
+                               {"client_ip", context.client.address.text()},
                                {"error_code", to_string(error.code())},
                                {"error", error.message()}});
   }
