@@ -78,7 +78,7 @@ class WithThePage(Site):
         user.submit(user.get(PAGE), action="end_others")
         self.assertEqual([one.get("/echo").status for one in (other, user, stranger)], [302, 200, 200])
         self.assertEqual(user.request("DELETE", f"{PAGE}/api/sessions", headers=SCRIPT).status, 200)
-        self.assertEqual(heading(user.get(f"{PAGE}/sign-out", headers={"Sec-Fetch-Site": "cross-site"})), "Log out?")
+        self.assertEqual(heading(user.get(f"{PAGE}/sign-out", headers={"Sec-Fetch-Site": "cross-site"})), "Sign out?")
         self.assertEqual(heading(user.get(f"{PAGE}/sign-out", headers={"Sec-Fetch-Site": "same-origin"})), "Logged out")
 
     def test_a_reload_makes_no_second_key(self):

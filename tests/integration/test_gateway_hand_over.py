@@ -142,7 +142,7 @@ class Journeys:
         browser = self.with_both_connectors()
         cookies = self.cookies_of(browser)
         page = browser.follow(browser.request("POST", WIKI + "/.kith/logout", {}))
-        self.assertEqual((page.url, heading(page)), (LOGIN + "/.kith/logout", "Log out?"))
+        self.assertEqual((page.url, heading(page)), (LOGIN + "/.kith/logout", "Sign out?"))
         self.assertEqual(heading(browser.open(link_of(browser.submit(page), "Log out"))), "Logged out")
         self.assert_ended(cookies, "/echo")
 
@@ -523,7 +523,7 @@ class SameSiteStrict(HandOverTest):
         browser = self.visitor(StrictVisitor)
         self.assert_at(browser.login(WIKI + "/echo", "alice", PASSWORD), WIKI + "/echo")
         page = browser.open(CI + "/.kith/logout")
-        self.assertEqual(heading(page), "Log out?")
+        self.assertEqual(heading(page), "Sign out?")
         self.assertEqual(heading(browser.submit(page)), "Logged out")
         self.assertEqual(browser.get(WIKI + "/echo", headers=SCRIPT).status, 401)
 

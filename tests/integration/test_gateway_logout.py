@@ -153,7 +153,7 @@ class Logout(IdentityTest):
         self.begin("corp")
         before = self.upstream.requests
         page = self.send("GET", "/echo/corp/bye", headers={"Sec-Fetch-Site": "cross-site"})
-        self.assertIn("Log out?", page.text)
+        self.assertIn("Sign out?", page.text)
         self.assertEqual((self.upstream.requests, self.cookies()["app_session"]), (before, "alice"))
         self.assertEqual(self.send("GET", "/echo/corp").status, 200)
 

@@ -285,7 +285,7 @@ class AfterLogin(ProcessTest):
     def test_a_logout_after_the_sessions_end_reaches_the_provider_and_the_next_login_is_fresh(self):
         web, tokens = self.log_in("web")
         self.person.get(web.url(prompt="none"), headers={"X-Expire": "1"})
-        self.assertIn("Log out?", self.visit("/oauth2/logout").text)
+        self.assertIn("Sign out?", self.visit("/oauth2/logout").text)
         result = result_of(self.log_out(tokens, post_logout_redirect_uri=oidc.AFTER_LOGOUT))
         self.assertEqual((result["_to"], len(self.corp.seen("end"))), (oidc.AFTER_LOGOUT, 1))
         self.assertFalse(self.works(web, tokens))

@@ -394,7 +394,7 @@ class Logouts(ProviderTest):
     def test_a_request_that_proves_nothing_needs_the_users_confirmation(self):
         browser, plain = self.logged_in()
         page = browser.get(saml.redirect_url(SLO, self.request_for("plain", plain, with_index=False)))
-        self.assertIn("Log out?", page.text)
+        self.assertIn("Sign out?", page.text)
         self.assertEqual(browser.get("/echo/local").status, 200)
         thief = browser.copy()
         self.assertEqual(Message(browser.go(browser.request("POST", page.form()[0]))).name, "LogoutResponse")
@@ -410,7 +410,7 @@ class Logouts(ProviderTest):
         url = saml.redirect_url(SLO, xml, key=self.sp_key)
         self.assertEqual(Message(browser.get(url)).url, "https://plain.test/slo")
         self.sign_in(browser, self.ask(browser, "signing", key=self.sp_key))
-        self.assertIn("Log out?", browser.get(url).text)
+        self.assertIn("Sign out?", browser.get(url).text)
 
 
 class LogoutsWithRedis(Logouts):

@@ -171,7 +171,7 @@ class ThreeNodes(OwnTest, SharedClusterTest):
         browser, _ = self.post(user["link"])
         stolen = browser.copy()
         self.cluster.a.wait_log('"logged in"', user["subject"])
-        self.assertIn("Log out?", browser.get(f"{API}/auth/logout", headers={"Sec-Fetch-Site": "cross-site"}).text)
+        self.assertIn("Sign out?", browser.get(f"{API}/auth/logout", headers={"Sec-Fetch-Site": "cross-site"}).text)
         left = browser.get(f"{API}/auth/logout", headers={"Sec-Fetch-Site": "same-origin"})
         self.assertEqual(left.header("Location"), f"{ORIGIN}/admin/dashboard")
         self.assertEqual(stolen.get(f"{API}/auth/me").status, 401)

@@ -26,6 +26,8 @@ constexpr std::string_view kFormerLostDevice =
     "Sign in the usual way, and use a recovery code. If you have no password, ask your administrator for a "
     "new link.";
 constexpr RewordedText kRewordedTexts[] = {
+    {"Log out?", "Sign out?"},
+    {"Log out", "Sign out"},
     {kFormerLostDevice, "Sign in the usual way, and use a recovery code."},
     {kFormerLostDevice,
      "If you have a password, sign in with it first. Otherwise, use a recovery code here."}};

@@ -114,12 +114,11 @@ runtime::Task<void> LogoutFlow::begin(RequestContext& context, LogoutRequest req
     // Without an action the form posts to the page's own address.
     const std::string action =
         request.confirm_url.empty() ? "" : " action=\"" + escape_html(request.confirm_url) + "\"";
-    return answer_notice(context,
-                         {.kind = PageKind::logout,
-                          .title = "Log out?",
-                          .links = home_links(context, "Stay signed in"),
-                          .form_html = "<form method=\"post\"" + action +
-                                       "><button type=\"submit\">Log out</button></form>\n"});
+    return answer_notice(context, {.kind = PageKind::logout,
+                                   .title = "Sign out?",
+                                   .links = home_links(context, "Stay signed in"),
+                                   .form_html = "<form method=\"post\"" + action +
+                                                "><button type=\"submit\">Sign out</button></form>\n"});
   }
   const auto known = context.session.known ? context.session.known : find_deferred(context).known;
   // Also after the application has had the request: whatever it has answered, it may not have logged out.

@@ -66,10 +66,10 @@ Task<void> ask_logout(RequestContext& context, const std::string& action) {
   context.reason = "confirmation";
   return gateway::answer_notice(context,
                                 {.kind = gateway::PageKind::logout,
-                                 .title = "Log out?",
+                                 .title = "Sign out?",
                                  .message = "An application asks to log you out.",
                                  .form_html = R"(<form method="post" action=")" + escape_html(action) +
-                                              "\"><button type=\"submit\">Log out</button></form>\n"});
+                                              "\"><button type=\"submit\">Sign out</button></form>\n"});
 }
 
 Task<Result<void>> end_session(Services& services, RequestContext& context) {
