@@ -475,7 +475,8 @@ class BehindTls(HandOverTest):
         browser, stray = self.visitor(), "http://stray.kith.test"
         self.assertNotIn("arrived at", browser.get(self.url + "/nothing").text)
         self.assertNotIn(self.url, browser.get(stray + "/", headers=SCRIPT).text)
-        self.assert_page(browser.get(stray + "/"), 404, f"address is {self.url}", f"arrived at {stray}")
+        words = "No application has this host.", f"address is {self.url}", f"arrived at {stray}"
+        self.assert_page(browser.get(stray + "/"), 404, *words)
 
     def test_a_client_cannot_choose_http_for_the_ticket(self):
         wiki = WIKI.replace("http:", "https:")

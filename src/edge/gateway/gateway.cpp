@@ -437,9 +437,10 @@ Gateway::Answer Gateway::access_phase(RequestContext& context) {
     if (context.has_login_host && is_navigation(context.request()) && !is_at_login_host(context) &&
         !is_at_named_host(context)) {
       return answer_error(context, 404,
-                          "There is nothing here. Kith's address is " + context.routes.config.url +
-                              ", and this request arrived at " + printable(context.client.origin()) +
-                              ". A proxy in front has to pass the header Host as the browser sent it.");
+                          "No application has this host. This request arrived at " +
+                              printable(context.client.origin()) + ", and Kith's address is " +
+                              context.routes.config.url +
+                              ". If you opened another host, a proxy in front has changed the header Host.");
     }
     return answer_error(context, 404, "There is nothing here.");
   }
