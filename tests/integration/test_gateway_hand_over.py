@@ -594,3 +594,33 @@ class Dashboard(HandOverTest):
         for origin, headers in (("http://other.internal", {}), ("http://localhost", {"X-Forwarded-For": "192.0.2.1"})):
             page = self.visitor().route(self.address, origin).get(origin + API + "/auth/login", headers=headers)
             self.assert_page(page, 500, f"began at {origin}", LOGIN + "/oidc/callback", "admin.hosts")
+
+
+class ProviderWithoutLogout(HandOverTest):
+    names = "abc"
+
+    @classmethod
+    def customize(cls, config, node):
+        super().customize(config, node)
+        config["compatibility"] = "0.5"
+        cls.realm.metadata = {"end_session_endpoint": None}
+
+    def test_after_a_logout_at_any_host_the_login_for_any_host_is_a_fresh_one(self):
+        for here, there in ((LOGIN, WIKI), (WIKI, WIKI), (WIKI, CI), (NOTES, CI)):
+            with self.subTest(here=here, there=there):
+                browser = self.visitor()
+                for host in HOSTS:
+                    browser.open(host + "/echo/corp")
+                page = browser.submit(browser.open(here + "/.kith/logout"))
+                self.assert_page(page, 200, "logged out", "still be signed in at your identity provider")
+                settle(*self.nodes)
+                before = len(self.realm.seen("auth"))
+                for host in (there, *HOSTS):
+                    self.assert_at(browser.open(host + "/echo/corp"), host + "/echo/corp", "carol")
+                self.assertEqual([one.get("prompt") for one in self.realm.seen("auth")[before:]], ["login"])
+
+    def test_the_page_names_no_provider_to_a_user_of_a_password(self):
+        browser = self.signed_in(WIKI)
+        page = browser.submit(browser.open(WIKI + "/.kith/logout"))
+        self.assertEqual((page.url, heading(page)), (WIKI + "/.kith/logout", "Logged out"))
+        self.assertNotIn("identity provider", page.text)

@@ -181,3 +181,39 @@ class Validation(ProcessTest):
             config = {"session": {"lifetime": {"evalIdleTimeoutSE": hook, **more}}}
             done = config_keys.run_changed(self.run_, config, ["validate"])
             self.assertEqual((done.returncode, "idleTimeout applies too" in done.stdout + done.stderr), (0, is_warned))
+
+
+class WithoutLogoutEndpoint(IdentityTest):
+    level, prompts = "0.5", {"plain": "login", "google": "select_account"}
+    connectors = {"plain": {}, "google": {"type": "google"}, "corp": {}}
+
+    @classmethod
+    def customize(cls, config, node):
+        super().customize(config, node)
+        config["compatibility"] = cls.level
+        for name in cls.prompts:
+            cls.provider.realm(name).metadata = {"end_session_endpoint": None}
+        cls.provider.realm("corp").replies["end"] = send_back
+
+    def log_out_and_return(self, name):
+        """The page after the logout, and the prompt of the next login."""
+        person, _ = self.log_in(name)
+        page = person.follow(person.request("POST", "/logout", headers=FORM, body=""))
+        self.assertIn("You have been logged out", page.text)
+        self.assertEqual(person.open(f"/echo/{name}").status, 200)
+        return page.text, self.realm(name).seen("auth")[-1].get("prompt")
+
+    def test_the_page_says_so_and_the_level_decides_about_a_fresh_login(self):
+        for name, expected in self.prompts.items():
+            text, prompt = self.log_out_and_return(name)
+            self.assertIn("still be signed in at your identity provider", text)
+            self.assertEqual(prompt, expected, name)
+
+    def test_a_provider_that_was_told_changes_neither(self):
+        text, prompt = self.log_out_and_return("corp")
+        self.assertNotIn("identity provider", text)
+        self.assertIsNone(prompt)
+
+
+class WithoutLogoutEndpointAtLevel04(WithoutLogoutEndpoint):
+    level, prompts = "0.4", {"plain": None, "google": None}

@@ -5,12 +5,14 @@
 #include "base/codec.h"
 #include "base/html.h"
 #include "base/text.h"
+#include "config/level_rules.h"
 #include "gateway/config.h"
 #include "gateway/hooks/runner.h"
 #include "gateway/login/hand_over.h"
 #include "gateway/login/login.h"
 #include "gateway/login/participants.h"
 #include "gateway/login/return_target.h"
+#include "gateway/logout/level_rule.h"
 #include "gateway/session/cookie_scope.h"
 #include "gateway/session/logout_note.h"
 #include "identity/authentication.h"
@@ -25,8 +27,21 @@ constexpr size_t kMaxVisited = 16;
 constexpr size_t kMaxName = 256;
 // Among the visited connectors, none of which has such a name: a provider may have missed this logout.
 constexpr const char* kUntold = "?";
+// Likewise: a provider has a session of its own, and no logout to which the browser could be sent.
+constexpr const char* kSkipped = "!";
 
 bool is_untold(const std::vector<std::string>& visited) { return std::ranges::count(visited, kUntold) > 0; }
+
+void mark(std::vector<std::string>& visited, const char* marker) {
+  if (std::ranges::count(visited, marker) == 0) visited.emplace_back(marker);
+}
+
+// A guessed identity has only its connector's name.
+bool is_of_provider(const RequestContext& context, const identity::Identity& identity) {
+  if (context.session.holds) return !identity::is_password_login(identity);
+  const auto* settings = identity::find_settings(context.routes.config.connectors, identity.connector);
+  return settings != nullptr && !settings->has_directory();
+}
 
 // Whether the request's app, or else the one at the root of its host, keeps a session of its own.
 bool has_own_logout(const RequestContext& context) {
@@ -50,6 +65,14 @@ runtime::Task<Result<std::optional<identity::Navigation>>> ask_provider(identity
                                                                         std::string origin) {
   auto asking = connector.start_logout(identity, std::move(state), std::move(origin));
   co_return co_await std::move(asking);
+}
+
+Notice logged_out_notice(const RequestContext& context, std::string message, Cookies cookies) {
+  return {.kind = PageKind::logged_out,
+          .title = "Logged out",
+          .message = std::move(message),
+          .links = home_links(context, "Sign in again"),
+          .cookies = std::move(cookies)};
 }
 
 }  // namespace
@@ -77,11 +100,7 @@ runtime::Task<void> answer_logout_step(RequestContext& context, const identity::
 }
 
 runtime::Task<void> answer_logged_out(RequestContext& context, std::string message, Cookies cookies) {
-  return answer_notice(context, {.kind = PageKind::logged_out,
-                                 .title = "Logged out",
-                                 .message = std::move(message),
-                                 .links = home_links(context, "Sign in again"),
-                                 .cookies = std::move(cookies)});
+  return answer_notice(context, logged_out_notice(context, std::move(message), std::move(cookies)));
 }
 
 LogoutFlow::LogoutFlow(const Routes& routes, runtime::Ports& ports, runtime::Scope& scope,
@@ -97,7 +116,15 @@ LogoutFlow::LogoutFlow(const Routes& routes, runtime::Ports& ports, runtime::Sco
       cache_(cache),
       log_(std::move(log)) {}
 
-runtime::Task<void> LogoutFlow::begin(RequestContext& context) { return begin(context, {}); }
+runtime::Task<void> LogoutFlow::begin(RequestContext& context) {
+  // Another host has sent the browser here, at the end of advance().
+  const std::string state = http::form_value(context.request().target.query, "state");
+  if (is_at_login_host(context) && open_progress(state, context.now)) {
+    context.decision = "logout";
+    return resume(context, state, true);
+  }
+  return begin(context, {});
+}
 
 runtime::Task<void> LogoutFlow::begin(RequestContext& context, LogoutRequest request) {
   context.decision = "logout";
@@ -191,7 +218,9 @@ runtime::Task<void> LogoutFlow::resume(RequestContext& context, const std::optio
   if (progress && (!context.session.known || progress->session == context.session.known->key().hex())) {
     // The logout began at another host, which has ended the session and told the providers.
     if (is_at_login_host(context) && context.session.known && !context.session.live) {
-      context.exchange.add_cookie(routes_.cookies.expire_session(cookie_scope(context)));
+      context.exchange.add_cookie(is_untold(progress->visited)
+                                      ? note_untold_logout(context)
+                                      : routes_.cookies.expire_session(cookie_scope(context)));
       context.session = {};
     }
     return advance(context, *std::move(progress));
@@ -218,6 +247,7 @@ runtime::Task<void> LogoutFlow::advance(RequestContext& context, Progress progre
   const bool leads_on = is_restored || (context.own_place == OwnPlace::logout && context.app != nullptr) ||
                         !progress.return_url.empty() ||
                         !routes_.config.single_logout.post_logout_redirect_url.empty();
+  const bool wants_note = leads_on || config::holds(kFreshLoginAfterLogout, routes_.config.compatibility);
   auto is_visited = [&](const identity::Identity& identity) {
     if (holds_only_attributes(identity)) return true;
     return std::find(progress.visited.begin(), progress.visited.end(), identity.connector) !=
@@ -228,9 +258,9 @@ runtime::Task<void> LogoutFlow::advance(RequestContext& context, Progress progre
     progress.visited.push_back(identity.connector);
     auto url = co_await provider_url(context, identity, progress);
     const bool is_late = ports_.loop.now() >= context.endpoint_deadline;
-    if (!url && (leads_on || is_late) && !identity::is_password_login(identity) &&
-        !is_untold(progress.visited))
-      progress.visited.emplace_back(kUntold);
+    if (!url && (wants_note || is_late) && !identity::is_password_login(identity))
+      mark(progress.visited, kUntold);
+    if (!url && is_of_provider(context, identity)) mark(progress.visited, kSkipped);
     if (!url) continue;
     Cookies cookies = {
         routes_.cookies.set_short(routes_.cookies.logout_name(), seal_progress(progress), kLifetime)};
@@ -252,7 +282,15 @@ runtime::Task<void> LogoutFlow::advance(RequestContext& context, Progress progre
   bool ended = is_restored;
   if (!ended) ended = co_await end_session(context);
   if (!ended) co_return;
-  auto finishing = finish(context, std::move(progress));
+  const auto go_on = [&] {
+    if (!context.session.known || !is_untold(progress.visited) || !needs_hand_over(context))
+      return finish(context, std::move(progress));
+    // All other hosts get their session from the login host, so the note has to be there too.
+    const std::string url = routes_.config.url + std::string(kLogoutPath) +
+                            "?state=" + http::encode_component(seal_progress(progress));
+    return leave(context, {.url = url}, ended_cookies(context, true), false, std::nullopt);
+  };
+  auto finishing = go_on();
   co_await std::move(finishing);
 }
 
@@ -306,12 +344,14 @@ runtime::Task<void> LogoutFlow::finish(RequestContext& context, Progress progres
       !is_untold(progress.visited) && has_logout_note(context))
     cookies.push_back(routes_.cookies.expire_session(cookie_scope(context)));
   if (progress.return_url.empty()) progress.return_url = routes_.config.single_logout.post_logout_redirect_url;
-  return leave(context, {.url = std::move(progress.return_url)}, std::move(cookies), true, std::nullopt);
+  return leave(context, {.url = std::move(progress.return_url)}, std::move(cookies), true, std::nullopt,
+               std::ranges::count(progress.visited, kSkipped) > 0);
 }
 
 // After the session has ended. partial_reply: of a logout that a provider has asked for.
 runtime::Task<void> LogoutFlow::leave(RequestContext& context, identity::Navigation last, Cookies cookies,
-                                      bool is_final, std::optional<identity::Navigation> partial_reply) {
+                                      bool is_final, std::optional<identity::Navigation> partial_reply,
+                                      bool has_skipped_provider) {
   std::optional<HookResponse> of_hook;
   if (is_final && routes_.config.single_logout.post_logout) {
     auto running = run_logout_hook(context, last.url);
@@ -332,7 +372,13 @@ runtime::Task<void> LogoutFlow::leave(RequestContext& context, identity::Navigat
     if (of_hook && last.url == destination)
       return send_hook_response(context, *std::move(of_hook), std::move(cookies));
     if (!last.url.empty()) return answer_logout_step(context, last, std::move(cookies));
-    return answer_logged_out(context, "You have been logged out.", std::move(cookies));
+    Notice notice = logged_out_notice(context, "You have been logged out.", std::move(cookies));
+    // Apart from the message, so that a site's translation without this text still covers the page.
+    if (has_skipped_provider)
+      notice.form_html =
+          "<p>You may still be signed in at your identity provider. On a shared computer, sign out there "
+          "too.</p>\n";
+    return answer_notice(context, std::move(notice));
   };
   runtime::Task<void> responding = respond();
   co_await std::move(responding);

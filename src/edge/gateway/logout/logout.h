@@ -84,7 +84,8 @@ class LogoutFlow {
   runtime::Task<void> resume(RequestContext& context, const std::optional<std::string>& state,
                              bool is_readable);
   runtime::Task<void> leave(RequestContext& context, identity::Navigation last, Cookies cookies,
-                            bool is_final, std::optional<identity::Navigation> partial_reply);
+                            bool is_final, std::optional<identity::Navigation> partial_reply,
+                            bool has_skipped_provider = false);
   runtime::Task<void> advance(RequestContext& context, Progress progress);
   runtime::Task<bool> end_session(RequestContext& context);
   runtime::Task<void> finish(RequestContext& context, Progress progress);

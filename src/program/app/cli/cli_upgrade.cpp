@@ -11,6 +11,7 @@
 #include "app/version.h"
 #include "config/level_defaults.h"
 #include "config/level_rules.h"
+#include "gateway/logout/level_rule.h"
 #include "state/rows.h"
 
 namespace kith::app {
@@ -216,6 +217,7 @@ json::object rule_as_json(const config::LevelRule& rule) {
 int print_rules(Shell& shell) {
   json::array rules;
   for (const config::LevelRule& rule : config::kLevelRules) rules.push_back(rule_as_json(rule));
+  rules.push_back(rule_as_json(gateway::kFreshLoginAfterLogout));
   for (const gateway::ModeType& mode : mode_types())
     for (const config::LevelRule& rule : mode.level_rules) rules.push_back(rule_as_json(rule));
   for (const config::LevelDefault& row : all_level_defaults()) {

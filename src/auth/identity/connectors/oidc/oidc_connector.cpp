@@ -62,8 +62,11 @@ runtime::Task<Result<LoginStart>> OidcConnector::start_login(std::string state, 
   const bool asks_for_fresh = options.prompt == Prompt::login || options.max_age;
   if (asks_for_fresh && config_.assume_fresh_login && options.prompt == Prompt::usual)
     options.prompt = Prompt::login;
-  if (options.prompt != Prompt::usual)
-    request.extra["prompt"] = options.prompt == Prompt::login ? "login" : "none";
+  // Google documents only none, consent and select_account. A choice of accounts is no authentication, so it
+  // does not stand in where the login would be believed to be fresh.
+  const bool only_chooses = provider_.habits().type == "google" && !config_.assume_fresh_login;
+  if (options.prompt == Prompt::login) request.extra["prompt"] = only_chooses ? "select_account" : "login";
+  if (options.prompt == Prompt::none) request.extra["prompt"] = "none";
   if (options.max_age) request.extra["max_age"] = std::to_string(options.max_age->count());
   if (!options.login_hint.empty()) request.extra["login_hint"] = options.login_hint;
   // Many SAML applications ask for a password by habit, which must not lower what is configured.
