@@ -4,6 +4,7 @@ and Gitea. Gitea takes Grafana's place, since conda-forge has it."""
 import collections
 import json
 import re
+import shlex
 import socket
 import uuid
 
@@ -15,19 +16,17 @@ from harness.ldap import listens
 from harness.mail import ACCOUNT, MAIL_PASSWORD, MailServer, link_in
 from harness.process import run_tool, wait_until
 from harness.tiers import heavy
-from recipe_scene import RecipeTest, need, replaced
+from recipe_scene import ISSUER, RecipeTest, need, recipe, replaced
 from test_account_browser import run_script
 from test_proxy_recipes import GITEA
 from test_users_import import SEED, apps, identifiers, users_file
 from tutorial import ROOT, TutorialTest
 
+GITEA_CALLBACK = re.search(r"git\.example\.com(/[^]]+)", recipe("gitea", "yaml")[1])[1]
 GITEA_BY_OPENID = """\
 ROOT_URL = http://localhost:{port}/
 HTTP_ADDR = 127.0.0.1
 HTTP_PORT = {port}
-[oauth2_client]
-ENABLE_AUTO_REGISTRATION = true
-USERNAME = preferred_username
 """
 
 
@@ -37,12 +36,16 @@ class Company(TutorialTest):
         """It knows Bob from the former provider, by his subject and under another name."""
         home = self.run_.path("gitea-home")
         home.mkdir()
-        config = self.run_.path("app.ini", GITEA.format(folder=home) + GITEA_BY_OPENID.format(port=port))
+        settings = GITEA_BY_OPENID.format(port=port) + recipe("gitea", "ini")[1]
+        config = self.run_.path("app.ini", GITEA.format(folder=home) + settings)
         gitea = ["env", "-i", "PATH=/usr/bin:/bin", f"HOME={home}", self.gitea, "--config", config]
         run_tool([*gitea, "migrate"], timeout=300)
-        source = ["--name", "kith", "--provider", "openidConnect", "--auto-discover-url", values["Discovery URL"]]
-        source += ["--key", values["Client ID"], "--secret", values["Client secret"], "--scopes", values["Scopes"]]
-        run_tool([*gitea, "admin", "auth", "add-oauth", *source], timeout=300)
+        given = {
+            "SECRET": values["Client secret"],
+            f"{ISSUER}/.well-known/openid-configuration": values["Discovery URL"],
+        }
+        command = replaced(recipe("gitea", "sh")[0], {"\\\n": "", **given})
+        run_tool([*gitea, *shlex.split(command)[1:]], timeout=300)
         owner = ["--username", "owner", "--password", PASSWORD, "--email", "owner@example.test", "--admin"]
         run_tool([*gitea, "admin", "user", "create", *owner], timeout=300)
         server = self.run_.process("gitea", [*gitea, "web"], cwd=home).start()
@@ -68,7 +71,7 @@ class Company(TutorialTest):
             (ROOT / "docs/start/login.md").read_text(),
             {
                 "grafana=": "gitea=",
-                "/login/generic_oauth": f"/user/oauth2/kith/callback {mail_flags}",
+                "/login/generic_oauth": f"{GITEA_CALLBACK} {mail_flags}",
                 "import -": "import users_database.yml identifiers.yml totp.yml -",
                 "http://127.0.0.1:8000": upstream,
             },
