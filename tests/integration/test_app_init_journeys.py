@@ -87,6 +87,24 @@ class Protect(InFolder):
                 self.assertEqual("set X-Forwarded-For" in printed, "trustedProxies" in self.config.read_text())
         self.assertEqual(self.secrets.stat().st_mode & 0o777, 0o600)
 
+    def test_the_file_for_localhost_takes_a_block_of_the_manual(self):
+        for provider in (GOOGLE[2:], OWN[2:]):
+            self.init("--force", "--url", "http://localhost:8080", *provider, *WIKI)
+            self.config.write_text(self.config.read_text() + "session: { lifetime: { idleTimeout: 1h } }\n")
+            self.assert_all_is_well()
+            self.assertTrue(self.shown()["session"]["cookie"]["disableSecure"], "Safari needs it")
+
+    def test_a_cookie_stays_secure_unless_the_url_is_plain_and_local(self):
+        for url, cookie in (
+            ("https://localhost", "{}"),
+            ("http://login.example.test", "{}"),
+            ("http://localhost", "{ disableSecure: false }"),
+            ("http://localhost", "{ sameSite: None }"),
+            ("http://localhost", "{ name: __Host-site }"),
+        ):
+            self.config.write_text(f"url: {url}\nsession: {{ cookie: {cookie} }}\n")
+            self.assertFalse(self.shown()["session"]["cookie"]["disableSecure"], (url, cookie))
+
     def start_behind_entra_id(self, allow="everyone"):
         provider, port = MockProvider(self.run_.ports.next()), self.run_.ports.next()
         self.addCleanup(provider.close)

@@ -2,12 +2,26 @@
 
 #include "app/configuration/acme_domains.h"
 #include "app/configuration/keys.h"
+#include "base/text.h"
 #include "config/tree_edit.h"
+#include "gateway/client_address.h"
 #include "gateway/login/hand_over.h"
 #include "gateway/own_address.h"
 #include "identity/url_defaults.h"
 
 namespace kith::app {
+namespace {
+
+// Safari drops a Secure cookie over plain HTTP even on localhost, and only this machine's browsers can sign
+// in at such a URL.
+void derive_cookie_from_url(config::Node& root, const std::string& url) {
+  if (!url.starts_with("http://") || !gateway::is_loopback_host(gateway::host_of_url(url))) return;
+  const bool needs_secure = iequals(config::text_at(root, "session.cookie.sameSite"), "None") ||
+                            config::text_at(root, "session.cookie.name").starts_with("__");
+  if (!needs_secure) config::set_default(root, "session.cookie.disableSecure", config::scalar_node("true"));
+}
+
+}  // namespace
 
 config::Key<Config> url_key() {
   const config::Keys<gateway::GatewayConfig> keys = {config::key(
@@ -32,6 +46,7 @@ void derive_from_url(config::Node& root, const config::Surroundings& around,
   if (!config::items_at(root, "connectors").empty())
     config::set_default(root, "singleLogout.logoutURL",
                         config::scalar_node(url + std::string(gateway::kLogoutPath)));
+  derive_cookie_from_url(root, url);
   derive_from_url_for_modes(root, url);
   derive_acme_domains(root, url, reader);
 }

@@ -95,7 +95,7 @@ account:                           # the users' own page, at the host of `url`
 
 void plan_own_users_alone(const http::Url& url, InitPlan& plan) {
   plan.url = url.origin();
-  plan.has_insecure_cookie = url.scheme != "https";
+  plan.has_insecure_cookie = needs_insecure_cookie(url);
   plan_own_users(url, plan);
   plan.blocks += commented_short_app(url);
 }

@@ -5,6 +5,7 @@
 #include "base/in_words.h"
 #include "base/net.h"
 #include "base/text.h"
+#include "gateway/client_address.h"
 
 namespace kith::app {
 namespace {
@@ -102,7 +103,7 @@ class SitePlanner {
       plan_.listen_host = is_this_machine(url_.host) && !plan_.is_spread ? "127.0.0.1" : "";
       if (url_.host == "::1") plan_.listen_host = "[::1]";
       plan_.listen_port = url_.port;
-      plan_.has_insecure_cookie = true;
+      plan_.has_insecure_cookie = needs_insecure_cookie(url_);
     }
     if (!asking_hosts_.empty())
       plan_.before_start += "\nLet your proxy ask http://" + local_address() +
@@ -182,6 +183,10 @@ class SitePlanner {
 };
 
 }  // namespace
+
+bool needs_insecure_cookie(const http::Url& url) {
+  return url.scheme != "https" && !gateway::is_loopback_host(url.host);
+}
 
 Result<http::Url> parse_init_origin(std::string_view text) {
   Result<http::Url> url = http::parse_url(text);
