@@ -105,6 +105,26 @@ class Protect(InFolder):
             self.config.write_text(f"url: {url}\nsession: {{ cookie: {cookie} }}\n")
             self.assertFalse(self.shown()["session"]["cookie"]["disableSecure"], (url, cookie))
 
+    def test_applications_below_paths_share_a_host(self):
+        provider, port, upstream = (
+            MockProvider(self.run_.ports.next()),
+            self.run_.ports.next(),
+            self.make_upstream().url,
+        )
+        self.addCleanup(provider.close)
+        flags = ["--provider", "oidc", "--issuer", provider.realm("corp").url, "--client-id", "kith"]
+        flags += ["--app", f"www.localhost/one={upstream}", "--app", f"www.localhost/two/={upstream}/echo"]
+        self.init("--url", f"http://localhost:{port}", *flags)
+        self.assert_all_is_well()
+        self.start()
+        www = f"http://www.localhost:{port}"
+        browser = Browser(f"http://localhost:{port}").route(("127.0.0.1", port)).route(("127.0.0.1", port), www)
+        self.addCleanup(browser.close)
+        for path in ("/one/echo/a", "/two/a"):
+            page = browser.open(www + path)
+            seen = page.json()["target"], seen_headers(page)["remote-user"], seen_headers(page)["host"]
+            self.assertEqual(seen, ("/echo/a", "alice", f"www.localhost:{port}"))
+
     def start_behind_entra_id(self, allow="everyone"):
         provider, port = MockProvider(self.run_.ports.next()), self.run_.ports.next()
         self.addCleanup(provider.close)
@@ -264,6 +284,9 @@ class Protect(InFolder):
             ([*GOOGLE[:-1], "a\nb", *WIKI], "--client-id"),
             (GOOGLE, "nothing to protect"),
             ([*GOOGLE, "--app", "wiki.example.test"], "HOST=UPSTREAM_URL"),
+            ([*GOOGLE, "--app", "https://" + WIKI[1]], "without a scheme"),
+            ([*GOOGLE, *["--app", "wiki.example.test/a=http://127.0.0.1:3000"] * 2], "another application"),
+            ([*GOOGLE, "--app", "wiki.example.test/a?b=http://127.0.0.1:3000"], "stripPrefix"),
             ([*GOOGLE, *WIKI, "--forward-auth", "WIKI.example.test"], "another application"),
             ([*GOOGLE, "--forward-auth", "https://wiki.example.test"], "HOST or HOST:PORT"),
             ([*GOOGLE, "--forward-auth", "login.example.test"], "Kith's own address"),

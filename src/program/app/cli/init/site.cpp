@@ -42,10 +42,18 @@ class SitePlanner {
     const bool is_local = is_this_machine(parsed->host);
     if (is_local && url_.scheme == "http" && parsed->port == url_.port)
       return unexpected_value(upstream, "another port than Kith's own");
-    KITH_TRY(const std::string host, take_host(value.substr(0, sign)));
+    const std::string place = value.substr(0, sign);
+    const size_t slash = place.find("//") == std::string::npos ? place.find('/') : std::string::npos;
+    std::string path = slash == std::string::npos ? "" : place.substr(slash);
+    if (path.ends_with('/')) path.pop_back();
+    KITH_TRY(const std::string host, take_host(place.substr(0, slash), path));
     if (is_local) upstream_ports_.insert(parsed->port);
-    served_hosts_.push_back(host);
-    add_line("host: " + yaml_quoted(host) + ", upstream: " + yaml_quoted(upstream));
+    if (std::ranges::count(served_hosts_, host) == 0) served_hosts_.push_back(host);
+    add_line(route_keys(host, path) + ", upstream: " + yaml_quoted(upstream));
+    if (!path.empty())
+      plan_.before_start +=
+          "\nKith replaces " + host + path + " by " + upstream +
+          ". Tell that application its public URL,\nsince Kith rewrites no links in pages.\n";
     return {};
   }
 
@@ -123,12 +131,21 @@ class SitePlanner {
   }
 
  private:
-  Result<std::string> take_host(const std::string& given) {
+  // Below a path, the keys do what `host` does by itself.
+  static std::string route_keys(const std::string& host, const std::string& path) {
+    if (path.empty()) return "host: " + yaml_quoted(host);
+    const std::string route = yaml_quoted(host + path);
+    return "name: " + route + ", type: proxy, routePatterns: [" + route +
+           "], stripPrefix: " + yaml_quoted(path) + ",\n      preserveHost: true, identityHeaders: true";
+  }
+
+  Result<std::string> take_host(const std::string& given, const std::string& path = "") {
     std::string host = lower(given);
     if (!is_host_name(host) || host.ends_with('.'))
       return unexpected_value(given, "a host name without a scheme or a port, such as wiki.example.com");
-    if (host == url_.host || !hosts_.insert(host).second)
-      return unexpected_value(given, "a host that neither Kith's own address nor another application has");
+    if (host == url_.host || !hosts_.insert(host + path).second)
+      return unexpected_value(given + path,
+                              "a host that neither Kith's own address nor another application has");
     return host;
   }
 

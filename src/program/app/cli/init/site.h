@@ -15,7 +15,8 @@ inline constexpr InitFlag kAcmeFlag{
     "--acme", "Get certificates from letsencrypt or an ACME directory URL, and agree to its terms",
     "For HTTPS without a proxy in front, the authority whose terms you accept: letsencrypt or a directory "
     "URL"};
-inline constexpr InitFlag kAppFlag{"--app", "Proxy an application, as HOST=UPSTREAM_URL; may be repeated",
+inline constexpr InitFlag kAppFlag{"--app",
+                                   "Proxy an application, as HOST[/PATH]=UPSTREAM_URL; may be repeated",
                                    "An application, such as wiki.example.com=http://127.0.0.1:3000", true};
 inline constexpr InitFlag kForwardAuthFlag{
     "--forward-auth", "Answer a proxy's forward auth requests for this HOST[:PORT]; may be repeated",
