@@ -132,6 +132,11 @@ class Reload(ProcessTest):
         self.reload(self.generation(3))
         self.assertEqual(self.seen(), "3")
 
+    def test_a_key_whose_secret_alone_has_changed_is_named(self):
+        node = self.start()
+        node.set_secrets({**self.cluster.secrets, "mesh-psk": new_psk()})
+        node.wait_log("reloaded", '"changed":"clusters[0].encryption.psk"')
+
     def test_what_changed_is_named_and_so_is_what_waits_for_a_restart(self):
         node = self.start()
 

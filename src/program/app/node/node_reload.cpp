@@ -27,6 +27,21 @@ std::vector<std::string> shared_edits(const Config& running, const Config& fresh
   return keys;
 }
 
+// Adds the keys whose secret alone has changed, which the comparison of the masked configurations misses.
+std::vector<std::string> with_changed_secrets(std::vector<std::string> keys, const Config& former,
+                                              const Config& running) {
+  for (const auto& entry : running.secrets) {
+    const std::string& path = entry.first;
+    const auto before = former.secrets.find(path);
+    if (before == former.secrets.end() || before->second == entry.second) continue;
+    const bool is_named = std::ranges::any_of(keys, [&path](const std::string& key) {
+      return path == key || path.starts_with(key + ".") || path.starts_with(key + "[");
+    });
+    if (!is_named) keys.push_back(path);
+  }
+  return keys;
+}
+
 struct ReloadPlan {
   Changes changes;
   std::string digest;
@@ -120,7 +135,8 @@ runtime::Task<Result<Reloader::Taken>> NodeReloads::apply(Config fresh) const {
     return true;
   };
   (void)co_await runtime::run_in_pool<bool>(loop, pool, note);
-  log.info("reloaded", {{"changed", changes.changed.empty() ? "nothing" : in_words(changes.changed)}});
+  const std::vector<std::string> changed = with_changed_secrets(changes.changed, former, running);
+  log.info("reloaded", {{"changed", changed.empty() ? "nothing" : in_words(changed)}});
   if (!changes.waiting.empty())
     log.warn("some changes take effect at the next start only", {{"keys", in_words(changes.waiting)}});
   Reloader::Taken taken{std::move(changes.changed), std::move(changes.waiting), std::move(refused),
