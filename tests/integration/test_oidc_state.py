@@ -177,7 +177,8 @@ class State(ProviderTest):
         seen = [web.login(self.person(provider))]
         jwks[:] = [{"privateKey": "<new.key>"}]
         node.write_config()
-        provider.command("reload")
+        waits = f"the key {new.thumbprint} of oidcProvider.jwks begins to sign up to 6 seconds after"
+        self.assertIn(waits, provider.command("reload"))
 
         def signer():
             seen.append(succeeded(web.refresh(seen[-1]["refresh_token"])))
@@ -188,6 +189,7 @@ class State(ProviderTest):
         for tokens in seen:
             oidc.verified(tokens["id_token"], web.jwks())
         node.wait_log("removed from jwks", old.thumbprint)
+        self.assertNotIn("begins to sign", provider.command("reload"))
         provider.command("sessions", "revoke", "--everybody")
         self.assertEqual([key["kid"] for key in web.jwks()["keys"]], [new.thumbprint])
 

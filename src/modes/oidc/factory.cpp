@@ -139,6 +139,13 @@ class ProviderFactory final : public gateway::ModeFactory,
                           " is no longer in oidcProvider.jwks, and stays valid until its tokens have "
                           "expired: if it has leaked, run kith sessions revoke --everybody");
     }
+    const auto notice = std::chrono::ceil<std::chrono::seconds>(notice_of_new_key(*provider_));
+    for (const std::string& kid : state_->keys.waiting_kids(*provider_, now)) {
+      sentences.push_back("the key " + kid + " of oidcProvider.jwks begins to sign up to " +
+                          std::to_string(notice.count()) +
+                          " seconds after the next token is issued, so that clients can fetch it first: the "
+                          "former key signs until then");
+    }
     return sentences;
   }
 

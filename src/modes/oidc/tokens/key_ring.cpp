@@ -55,7 +55,7 @@ class KeyRing::Round {
         secrets_(secrets),
         secret_id_(id_of_secret(secrets.front())),
         now_(now),
-        notice_(std::min<Duration>(kKeySetMaxAge, provider.config.key_rotation / 2)) {
+        notice_(notice_of_new_key(provider)) {
     snapshot_.valid_until = later_by(now, notice_);
   }
 
@@ -221,7 +221,7 @@ class KeyRing::Round {
   const state::CookieKeys::List& secrets_;
   const std::string secret_id_;  // of the first
   const WallTime now_;
-  const Duration notice_;  // how long a key is published before it takes another's place
+  const Duration notice_;
   KeySnapshot snapshot_;
   std::vector<jose::Key> keys_;   // that are published
   std::set<std::string> kids_;    // of these
@@ -230,6 +230,10 @@ class KeyRing::Round {
   std::map<std::string, jose::SigningKey> private_keys_;  // that are offered
   std::map<crypto::Digest, jose::SigningKey> derived_;
 };
+
+Duration notice_of_new_key(const Provider& provider) {
+  return std::min<Duration>(kKeySetMaxAge, provider.config.key_rotation / 2);
+}
 
 std::set<std::string> configured_kids(const Provider& provider) {
   std::set<std::string> kids;
@@ -241,8 +245,25 @@ std::set<std::string> configured_kids(const Provider& provider) {
 std::set<std::string> KeyRing::listed_of_jwks(WallTime now) const {
   const std::lock_guard lock(listed_mutex_);
   std::set<std::string> kids;
-  for (const auto& [kid, until] : listed_of_jwks_)
-    if (until > now) kids.insert(kid);
+  for (const auto& [kid, one] : listed_of_jwks_)
+    if (one.until > now) kids.insert(kid);
+  return kids;
+}
+
+std::vector<std::string> KeyRing::waiting_kids(const Provider& provider, WallTime now) const {
+  const std::lock_guard lock(listed_mutex_);
+  std::vector<std::string> kids;
+  std::set<jose::Algorithm> seen;
+  for (const KeyConfig& entry : provider.config.keys) {
+    const jose::Algorithm algorithm = entry.effective_algorithm();
+    if (!entry.private_key || !seen.insert(algorithm).second) continue;
+    std::string kid = as_published(*entry.key(), algorithm).kid;
+    const auto signing = signing_kids_.find(algorithm);
+    if (signing == signing_kids_.end() || signing->second == kid) continue;
+    const auto listed = listed_of_jwks_.find(kid);
+    if (listed == listed_of_jwks_.end() || now < later_by(listed->second.since, notice_of_new_key(provider)))
+      kids.push_back(std::move(kid));
+  }
   return kids;
 }
 
@@ -259,7 +280,9 @@ KeyRing::Loaded KeyRing::load(const Provider& provider, const state::CookieKeys:
     const std::lock_guard copying(listed_mutex_);
     listed_of_jwks_.clear();
     for (const auto& [kid, one] : list_)
-      if (!one.period) listed_of_jwks_.emplace(kid, one.until);
+      if (!one.period) listed_of_jwks_.emplace(kid, one);
+    signing_kids_.clear();
+    for (const auto& [algorithm, active] : loaded.snapshot->active) signing_kids_[algorithm] = active.kid;
   }
   if (listed) {
     PublishedKeys stored = listed->keys;

@@ -53,6 +53,9 @@ class KeyRing {
               const std::optional<Listed>& listed, WallTime now);
   // The kids that some `jwks` has had, and that the last load found listed. Does not wait for a load.
   std::set<std::string> listed_of_jwks(WallTime now) const;
+  // The kids of `jwks` that are meant to sign, while the key that signed at the last load may have to go on.
+  // Does not wait for a load.
+  std::vector<std::string> waiting_kids(const Provider& provider, WallTime now) const;
 
  private:
   class Round;
@@ -64,9 +67,12 @@ class KeyRing {
   PublishedKeys list_;
   std::set<std::string> configured_;  // the kids of `jwks` at the last load
   mutable std::mutex listed_mutex_;
-  std::map<std::string, WallTime> listed_of_jwks_;  // until when
+  PublishedKeys listed_of_jwks_;
+  std::map<jose::Algorithm, std::string> signing_kids_;  // at the last load
 };
 
+// How long a key is published before it takes another's place.
+Duration notice_of_new_key(const Provider& provider);
 std::set<std::string> configured_kids(const Provider& provider);  // of `jwks`
 
 }  // namespace kith::modes::oidc
