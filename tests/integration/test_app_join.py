@@ -436,6 +436,46 @@ class StaleFiles(Growing):
         self.assertIn("version 3 is current", self.apply("fourth").stdout)
 
 
+class FileOfOneNode(Growing):
+    HR = "  - { type: forwardAuth, host: hr.localhost, allow: everyone }\n"
+
+    def setUp(self):
+        """A single node, and a revision with an app that its file lacks."""
+        super().setUp()
+        self.init("--url", ORIGIN, "--provider", "own", "--forward-auth", "wiki.localhost")
+        self.original = self.file("first").read_text()
+        self.start("first")
+        self.add_to_revision(self.HR.replace("hr.", "books."))
+
+    def add_to_revision(self, line):
+        text = self.kith("first", "config", "get").replace("\napps:\n", "\napps:\n" + line)
+        self.kith("first", "config", "apply", self.run_.path("new.yaml", text))
+
+    def reload(self, text):
+        self.file("first").write_text(text)
+        return self.run_kith("reload", "-c", self.file("first"))
+
+    def test_no_advice_loses_what_a_revision_has_added(self):
+        file = self.file("first")
+        reloaded = self.reload(self.original + self.HR)
+        for done in (reloaded, self.run_kith("config", "apply", file, "-c", file)):
+            self.assertEqual(done.returncode, 1)
+            self.assertIn(f"`kith config get -c {file} > new.yaml`, edit that", done.stderr)
+        done = self.run_kith("config", "apply", file, "--socket", file.with_suffix(".sock"))
+        self.assertIn("is older than version 1", done.stderr)
+        self.assertIn("`kith config get > new.yaml`", self.warnings("first")["reload_incomplete"])
+        self.add_to_revision(self.HR)
+        self.assertRegex(self.kith("first", "config", "get"), "(?s)hr.localhost.*books.localhost")
+        self.assertEqual(self.warnings("first"), {})
+
+    def test_the_file_is_applied_again_while_nothing_else_was(self):
+        file = self.file("first")
+        self.kith("first", "config", "apply", file, "--base", 1)
+        self.assertIn(f"`kith config apply {file} -c {file}`", self.reload(self.original + self.HR).stderr)
+        self.assertIn("version 3 is current", self.kith("first", "config", "apply", file))
+        self.assertEqual(self.warnings("first"), {})
+
+
 class Size(Growing):
     def test_the_cluster_misses_a_node_that_has_joined_until_it_is_forgotten(self):
         self.init()

@@ -11,7 +11,9 @@
 #include "app/configuration/compatibility.h"
 #include "app/configuration/file_limits.h"
 #include "app/configuration/includes.h"
+#include "app/versions/apply_advice.h"
 #include "app/versions/base_line.h"
+#include "app/versions/stale_file_rule.h"
 #include "config/level_rules.h"
 #include "config/typing.h"
 #include "http/message.h"
@@ -21,12 +23,6 @@ namespace {
 
 constexpr size_t kMaxAppliedBytes = kConfigurationLimits.max_bytes;
 constexpr const char* kApplyRoute = "/v1/configuration/apply";
-// A script for an earlier release may apply a node's file, whatever has been applied since. No such release
-// has grown clusters, so an upgrade has nothing to report of this rule.
-constexpr config::LevelRule kStaleNodeFiles{
-    "stale_node_files_refused", Release::v0_5, RuleScope::from_its_level,
-    "kith config apply refuses a grown cluster's file that is older than the current version",
-    "edit what kith config get prints, or add --base N"};
 
 // The text and the documents that it names. Whether it is valid only the nodes can say, which have the
 // secrets.
@@ -72,6 +68,20 @@ std::string differences_text(const json::object& body) {
            prefixed_lines("  + ", find_string(one, "after"));
   }
   return out.empty() ? "no differences\n" : out;
+}
+
+// Whether a node runs from the file: any of a grown cluster, or the one that is asked, which the command
+// knows by its configuration or by its socket.
+bool is_file_of_a_node(const std::string& file, const std::string& config, const std::string& socket,
+                       runtime::Files& files) {
+  const std::string cluster_file = cluster_file_of(file);
+  if (cluster_file.empty()) return false;
+  const auto path_of = [](const std::string& name) {
+    std::error_code failed;
+    return std::filesystem::weakly_canonical(std::filesystem::absolute(name, failed), failed);
+  };
+  return files.exists(cluster_file) || (socket.empty() ? path_of(file) == path_of(config)
+                                                       : path_of(default_socket(file)) == path_of(socket));
 }
 
 void note_base(Shell& shell, const std::string& file, const std::string& text) {
@@ -185,8 +195,8 @@ int NodeCommands::apply_config(const std::string& file, bool is_dry_run) {
     return has_includes ? includes.with_places(errors, document.root) : std::string(errors);
   };
   json::object change = make_version(shell_, file, *text, around);
-  const std::string cluster_file = cluster_file_of(file);
-  const bool is_of_a_node = !cluster_file.empty() && shell_.files.exists(cluster_file);
+  const std::string asked = choose_config(source_, shell_.around).value_or("");
+  const bool is_of_a_node = is_file_of_a_node(file, asked, options_.socket, shell_.files);
   if (is_of_a_node && !check_base(file, change, is_dry_run)) return kFailed;
   uint64_t current = 0;
   const int status = change_config(kApplyRoute, std::move(change), is_dry_run, with_places, &current);

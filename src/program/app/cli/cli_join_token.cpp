@@ -16,6 +16,7 @@
 #include "app/configuration/file_limits.h"
 #include "app/join/cluster_keys.h"
 #include "app/join/packing.h"
+#include "app/versions/apply_advice.h"
 #include "base/in_words.h"
 #include "base/text.h"
 #include "gateway/client_address.h"

@@ -305,14 +305,16 @@ int NodeCommands::reload() {
     shell_.out << "waits for a restart: " << key << '\n';
   for (const std::string& notice : texts_at(*body, "notices", 400)) shell_.out << "note: " << notice << '\n';
   const auto with_file = [this](std::string text) {
-    const size_t at = text.find(kApplyCommand);
+    const std::string advised =
+        text.find(kApplyCommand) != std::string::npos ? std::string(kApplyCommand) : commands_to_edit_version();
+    const size_t at = text.find(advised);
     if (at == std::string::npos || !options_.socket.empty()) return text;
     const std::string file = choose_config(source_, shell_.around).value_or("");
     if (cluster_file_of(file).empty()) return text;
     const std::string option = config_option(file, shell_.around);
     if (!is_behind_history(file, find_history(), shell_.files))
-      return text.replace(at, kApplyCommand.size(), "kith config apply " + shell_word(file) + option);
-    return text.replace(at, kApplyCommand.size(), commands_to_edit_version(option)) +
+      return text.replace(at, advised.size(), "kith config apply " + shell_word(file) + option);
+    return text.replace(at, advised.size(), commands_to_edit_version(option)) +
            ". This node's file is older than that version";
   };
   for (const std::string& text : texts_at(*body, "warnings", 1200))

@@ -3,7 +3,6 @@
 #include <filesystem>
 
 #include "app/cli/control_client.h"
-#include "app/configuration/cluster_file.h"
 #include "app/configuration/file_limits.h"
 #include "app/upgrade/stored_level.h"
 #include "app/versions/base_line.h"
@@ -83,16 +82,10 @@ std::string base_file_text(const json::object& history, uint64_t number) {
 }
 
 bool is_behind_history(const std::string& file, const json::object& history, runtime::Files& files) {
-  const std::string cluster_file = cluster_file_of(file);
   const uint64_t current = find_uint(history, "current").value_or(0);
-  if (current == 0 || are_files_in_force(history) || cluster_file.empty() || !files.exists(cluster_file))
-    return false;
+  if (current == 0 || are_files_in_force(history)) return false;
   const std::string noted = files.read(base_file_of(file)).value_or("");
   return base_named_in(noted) != base_named_in(base_file_text(history, current));
-}
-
-std::string commands_to_edit_version(const std::string& option) {
-  return "kith config get" + option + " > new.yaml`, edit that, and run `kith config apply new.yaml" + option;
 }
 
 }  // namespace kith::app

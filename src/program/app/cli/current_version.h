@@ -16,15 +16,12 @@ std::optional<config::Overlay> find_version_of_next_start(const Config& of_file)
 // The file's text with the version's keys in place of its shared ones. Nothing if it has these already.
 std::optional<std::string> text_with_version(const Config& of_file, const config::Overlay& version);
 
-// Each node of a grown cluster has a file that looks current, and that no version changes. So NAME.base
+// Each node has a file that looks current, and that no version changes. So NAME.base
 // beside it names the last version that it was equal to. The text cannot say so, since it is the operator's.
 std::string base_file_of(const std::string& config_file);
 // What such a file holds for that version of the history, or "" if the history lacks it.
 std::string base_file_text(const json::object& history, uint64_t number);
-// Whether the file is that of such a node, and a version has been applied from elsewhere since. Blocks.
+// Of a node's file: whether a version has been applied from elsewhere since. Blocks.
 bool is_behind_history(const std::string& file, const json::object& history, runtime::Files& files);
-// The commands that change the current version, for a sentence that puts them in backticks. option: " -c
-// FILE".
-std::string commands_to_edit_version(const std::string& option);
 
 }  // namespace kith::app

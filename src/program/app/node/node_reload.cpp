@@ -62,8 +62,8 @@ Result<ReloadPlan> plan_reload(const Config& running, const Config& fresh, bool 
   return plan;
 }
 
-std::string advice_to_apply() {
-  return std::string("To change all nodes, run `").append(kApplyCommand).append("`");
+std::string advice_to_run(std::string_view commands) {
+  return std::string("To change all nodes, run `").append(commands).append("`");
 }
 
 // Returns whether members lack what this node now runs. The digest leaves out some shared keys, such as those
@@ -83,7 +83,7 @@ bool publish_digest(const NodeClusters& clusters, const ReloadPlan& plan) {
 
 std::string warning_of_lone_reload(bool takes_versions) {
   return "a reload changes only this node, and not the other members. " +
-         (takes_versions ? advice_to_apply() : "Give each of them the same edits, and reload it");
+         (takes_versions ? advice_to_run(kApplyCommand) : "Give each of them the same edits, and reload it");
 }
 
 // They follow from the state, since a watched file may have been taken before the operator's reload.
@@ -115,7 +115,7 @@ runtime::Task<Result<Reloader::Taken>> NodeReloads::apply(Config fresh) const {
   const bool runs_its_file = fresh.overlay_digest.empty();
   if (const std::vector<std::string>& idle = plan.shared_edits; !runs_its_file && !idle.empty()) {
     refused.push_back("the edits of " + in_words(idle) + ", which the cluster's version overrides. " +
-                      advice_to_apply());
+                      advice_to_run(commands_to_edit_version()));
     log.warn("the file has edits that are not in force: use `kith config apply`", {{"keys", in_words(idle)}});
   }
   const Config former = std::exchange(running, std::move(changes.next));

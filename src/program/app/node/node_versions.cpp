@@ -20,7 +20,7 @@ constexpr metrics::WarningKind kVersionUnconfirmed{
     "Start the missing nodes, or run kith forget for those that are gone."};
 constexpr metrics::WarningKind kFileOverridden{
     "config_file_overridden", metrics::Severity::warning,
-    "Apply the edits with kith config apply, or undo them in the file and reload."};
+    "Make the edits in what kith config get prints, and apply that. Or undo them in the file, and reload."};
 
 class VersionsPart final : public part::Part {
  public:
