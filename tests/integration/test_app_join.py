@@ -468,6 +468,22 @@ class FileOfOneNode(Growing):
         self.assertRegex(self.kith("first", "config", "get"), "(?s)hr.localhost.*books.localhost")
         self.assertEqual(self.warnings("first"), {})
 
+    def test_undoing_a_refused_edit_is_no_edit(self):
+        for is_carried_over in (False, True):
+            self.assertEqual(self.reload(self.original + self.HR).returncode, 1)
+            if is_carried_over:
+                self.add_to_revision(self.HR)
+            done = self.reload(self.original)
+            self.assertEqual((done.returncode, done.stderr), (0, ""))
+            self.assertIn("are undone, and the cluster's version stays in force", done.stdout)
+            self.assertEqual(self.warnings("first"), {})
+
+    def test_a_file_may_catch_up_with_the_revision_but_not_go_back_unnoticed(self):
+        books = self.HR.replace("hr.", "books.")
+        self.assertEqual(self.reload(self.original.replace("\napps:\n", "\napps:\n" + books)).returncode, 0)
+        self.assertEqual(self.warnings("first"), {})
+        self.assertEqual(self.reload(self.original).returncode, 1)
+
     def test_the_file_is_applied_again_while_nothing_else_was(self):
         file = self.file("first")
         self.kith("first", "config", "apply", file, "--base", 1)

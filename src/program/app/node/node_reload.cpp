@@ -66,6 +66,28 @@ std::string advice_to_run(std::string_view commands) {
   return std::string("To change all nodes, run `").append(commands).append("`");
 }
 
+// What has become of the edits of a file that a version overrides. An edit that makes a key equal to the
+// version's is in neither list.
+struct IdleEdits {
+  std::vector<std::string> refused;
+  std::vector<std::string> undone;  // back at a former value, which the version overrides too
+};
+
+IdleEdits sort_edits(const std::vector<std::string>& edits, const ReloadingVersions::Overridden& before,
+                     const ReloadingVersions::Overridden& after) {
+  IdleEdits idle;
+  for (const std::string& path : edits) {
+    const std::string key = path.substr(0, path.find_first_of(".[ "));
+    const auto is_among = [&key](const std::vector<std::string>& keys) {
+      return std::ranges::count(keys, key) > 0;
+    };
+    if (!is_among(after.differing)) continue;
+    const bool is_undone = after.knows_edits && is_among(before.differing) && !is_among(after.edited);
+    (is_undone ? idle.undone : idle.refused).push_back(path);
+  }
+  return idle;
+}
+
 // Returns whether members lack what this node now runs. The digest leaves out some shared keys, such as those
 // of `http`, so an edit of these alone is taken to be missing at the members.
 bool publish_digest(const NodeClusters& clusters, const ReloadPlan& plan) {
@@ -113,13 +135,18 @@ runtime::Task<Result<Reloader::Taken>> NodeReloads::apply(Config fresh) const {
   KITH_CO_TRY_VOID(co_await serve_anew(changes.next, false));
   std::vector<std::string> refused = clusters.reconfigure(fresh.clusters);
   const bool runs_its_file = fresh.overlay_digest.empty();
-  if (const std::vector<std::string>& idle = plan.shared_edits; !runs_its_file && !idle.empty()) {
-    refused.push_back("the edits of " + in_words(idle) + ", which the cluster's version overrides. " +
-                      advice_to_run(commands_to_edit_version()));
-    log.warn("the file has edits that are not in force: use `kith config apply`", {{"keys", in_words(idle)}});
-  }
+  const bool has_idle_edits = !runs_its_file && versions != nullptr && !plan.shared_edits.empty();
+  const auto overridden = has_idle_edits ? versions->overridden() : ReloadingVersions::Overridden();
   const Config former = std::exchange(running, std::move(changes.next));
   if (plan.file_part) versions->set_file_part(std::move(*plan.file_part));
+  const IdleEdits idle =
+      has_idle_edits ? sort_edits(plan.shared_edits, overridden, versions->overridden()) : IdleEdits();
+  if (!idle.refused.empty()) {
+    refused.push_back("the edits of " + in_words(idle.refused) + ", which the cluster's version overrides. " +
+                      advice_to_run(commands_to_edit_version()));
+    log.warn("the file has edits that are not in force: use `kith config apply`",
+             {{"keys", in_words(idle.refused)}});
+  }
   roots.configure(roots::configured_keys(running.control_plane, running.clusters, fresh.clusters));
   if (running.gateway.master_key != former.gateway.master_key) {
     control.cut_api_streams();
@@ -142,6 +169,9 @@ runtime::Task<Result<Reloader::Taken>> NodeReloads::apply(Config fresh) const {
   Reloader::Taken taken{std::move(changes.changed), std::move(changes.waiting), std::move(refused),
                         notices_of(*routes, roots, loop.wall_now()), running.slips};
   taken.warnings.insert(taken.warnings.end(), running.warnings.begin(), running.warnings.end());
+  if (!idle.undone.empty())
+    taken.notices.push_back("the file's edits of " + in_words(idle.undone) +
+                            " are undone, and the cluster's version stays in force");
   if (runs_its_file && are_members_behind)
     taken.warnings.push_back(warning_of_lone_reload(versions != nullptr));
   co_return taken;

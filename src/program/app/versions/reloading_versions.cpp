@@ -56,6 +56,12 @@ bool has_digest(std::string_view digests, std::string_view digest) {
   return false;
 }
 
+bool was_in_a_file(const versions::Lineage& lineage, std::string_view digest) {
+  return std::ranges::any_of(lineage.history(), [digest](const versions::Lineage::Entry& entry) {
+    return has_digest(versions::ConfigVersion::of(*entry.row).file_digests, digest);
+  });
+}
+
 }  // namespace
 
 ReloadingVersions::ReloadingVersions(Parts parts)
@@ -103,18 +109,29 @@ const ReloadingVersions::Overridden& ReloadingVersions::overridden() const {
       unpack_content(join_pieces(*version.content, plane().store().table()));
   const Result<json::object>& shared = file_part_;
   if (!content || !shared) return overridden_;
+  overridden_.knows_edits = !version.file_digests.empty();
+  // Going back to what a file had at an earlier version undoes an edit, unless that edit is what now runs.
+  const auto is_edited = [&](const json::key_value_pair& member) {
+    const std::string digest = file_digest_of(member);
+    if (!overridden_.knows_edits || has_digest(version.file_digests, digest)) return false;
+    const auto* in_force = content->settings.find(member.key());
+    return (in_force != content->settings.end() &&
+            has_digest(version.file_digests, file_digest_of(*in_force))) ||
+           !was_in_a_file(lineage(), digest);
+  };
   for (const auto& member : *shared) {
     const json::value* in_force = find(content->settings, member.key());
     if (in_force != nullptr ? *in_force == member.value() : member.key() == "compatibility") continue;
     overridden_.all.emplace_back(member.key());
-    if (!version.file_digests.empty() && !has_digest(version.file_digests, file_digest_of(member)))
-      overridden_.edited.emplace_back(member.key());
+    if (is_edited(member)) overridden_.edited.emplace_back(member.key());
   }
-  if (std::ranges::none_of(*shared, serves_something)) return overridden_;
+  overridden_.differing = overridden_.all;
+  const bool serves = std::ranges::any_of(*shared, serves_something);
   for (const auto& member : content->settings) {
     const std::string_view key = member.key();
-    if (!shared->contains(key) && has_digest(version.file_digests, file_digest_of(key)))
-      overridden_.edited.emplace_back(key);
+    if (shared->contains(key)) continue;
+    overridden_.differing.emplace_back(key);
+    if (serves && has_digest(version.file_digests, file_digest_of(key))) overridden_.edited.emplace_back(key);
   }
   return overridden_;
 }
