@@ -448,7 +448,7 @@ class FileOfOneNode(Growing):
         self.add_to_revision(self.HR.replace("hr.", "books."))
 
     def add_to_revision(self, line):
-        text = self.kith("first", "config", "get").replace("\napps:\n", "\napps:\n" + line)
+        text = self.kith("first", "config", "get") + line
         self.kith("first", "config", "apply", self.run_.path("new.yaml", text))
 
     def reload(self, text):
@@ -465,8 +465,16 @@ class FileOfOneNode(Growing):
         self.assertIn("is older than version 1", done.stderr)
         self.assertIn("`kith config get > new.yaml`", self.warnings("first")["reload_incomplete"])
         self.add_to_revision(self.HR)
-        self.assertRegex(self.kith("first", "config", "get"), "(?s)hr.localhost.*books.localhost")
+        self.assertRegex(self.kith("first", "config", "get"), "(?s)books.localhost.*hr.localhost")
         self.assertEqual(self.warnings("first"), {})
+
+    def test_a_printed_revision_begins_with_the_level_and_an_error_names_the_file(self):
+        text = self.kith("first", "config", "get")
+        keys = re.findall(r"(?m)^(\w+):", text)
+        self.assertEqual((keys[:2], keys[-1]), (["version", "compatibility"], "apps"))
+        file = self.run_.path("new.yaml", text + "  - { host: [\n")
+        done = self.run_kith("config", "apply", file, "-c", self.file("first"))
+        self.assertRegex(done.stderr, rf"\n{re.escape(str(file))}:\d+:\d+: error: not YAML")
 
     def test_undoing_a_refused_edit_is_no_edit(self):
         for is_carried_over in (False, True):
@@ -480,7 +488,7 @@ class FileOfOneNode(Growing):
 
     def test_a_file_may_catch_up_with_the_revision_but_not_go_back_unnoticed(self):
         books = self.HR.replace("hr.", "books.")
-        self.assertEqual(self.reload(self.original.replace("\napps:\n", "\napps:\n" + books)).returncode, 0)
+        self.assertEqual(self.reload(self.original + books).returncode, 0)
         self.assertEqual(self.warnings("first"), {})
         self.assertEqual(self.reload(self.original).returncode, 1)
 

@@ -70,6 +70,20 @@ std::string differences_text(const json::object& body) {
   return out.empty() ? "no differences\n" : out;
 }
 
+// A node gets a text without a name, and calls it "configuration".
+std::string with_file_name(std::string_view errors, const std::string& file) {
+  constexpr std::string_view kNameless = "\nconfiguration:";
+  std::string text(errors);
+  if (file == "-") return text;
+  const std::string named = "\n" + file + ":";
+  for (size_t at = 0; (at = text.find(kNameless, at)) != std::string::npos; at += named.size()) {
+    const size_t line = at + kNameless.size();
+    if (line == text.size() || !is_digit(text[line])) break;  // the key `configuration` is meant
+    text.replace(at, kNameless.size(), named);
+  }
+  return text;
+}
+
 // Whether a node runs from the file: any of a grown cluster, or the one that is asked, which the command
 // knows by its configuration or by its socket.
 bool is_file_of_a_node(const std::string& file, const std::string& config, const std::string& socket,
@@ -192,7 +206,7 @@ int NodeCommands::apply_config(const std::string& file, bool is_dry_run) {
     return kFailed;
   }
   const auto with_places = [&](std::string_view errors) {
-    return has_includes ? includes.with_places(errors, document.root) : std::string(errors);
+    return has_includes ? includes.with_places(errors, document.root) : with_file_name(errors, file);
   };
   json::object change = make_version(shell_, file, *text, around);
   const std::string asked = choose_config(source_, shell_.around).value_or("");

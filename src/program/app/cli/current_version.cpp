@@ -8,7 +8,6 @@
 #include "app/versions/base_line.h"
 #include "app/versions/shared_part.h"
 #include "config/tree_json.h"
-#include "config/yaml_text.h"
 #include "versions/lineage.h"
 #include "versions/pieces.h"
 
@@ -61,7 +60,7 @@ std::optional<std::string> text_with_version(const Config& of_file, const config
   config::Problems ignored;
   config::Node root = config::parse_yaml(own, "", ignored, kConfigurationLimits).root;
   version.amend(root);
-  std::string text = config::to_yaml(config::json_of_tree(root));
+  std::string text = text_to_edit(config::json_of_tree(root).as_object());
   if (shared_part(text).value_or(json::object()) == shared_part(own).value_or(json::object()))
     return std::nullopt;
   return text;

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "config/secrets.h"
 #include "config/tree_json.h"
+#include "config/yaml_text.h"
 #include "crypto/hash.h"
 
 namespace kith::app {
@@ -158,6 +159,16 @@ Result<versions::VersionContent> content_of_fields(const json::object& fields) {
   const json::object& files = object_at(fields, "files");
   for (const auto& file : files) content.documents[std::string(file.key())] = find_string(files, file.key());
   return content;
+}
+
+std::string text_to_edit(const json::object& settings) {
+  json::object ordered;
+  for (const char* key : {"version", "compatibility"})
+    if (const json::value* value = settings.if_contains(key)) ordered[key] = *value;
+  for (const auto& member : settings)
+    if (member.key() != "apps") ordered.emplace(member.key(), member.value());
+  if (const json::value* apps = settings.if_contains("apps")) ordered["apps"] = *apps;
+  return config::to_yaml(json::value(std::move(ordered)));
 }
 
 config::Overlay overlay_of(std::shared_ptr<const versions::VersionContent> content) {

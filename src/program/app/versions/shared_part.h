@@ -18,6 +18,9 @@ Result<json::object> own_part(std::string_view text);
 // Of `text` and `files`, as the admin API has them. Fails likewise.
 Result<versions::VersionContent> content_of_fields(const json::object& fields);
 
+// As YAML for people to edit: the level is at the top, and the apps are last, so that one can be appended.
+std::string text_to_edit(const json::object& settings);
+
 // Puts the content in place of a file's shared part and its documents.
 config::Overlay overlay_of(std::shared_ptr<const versions::VersionContent> content);
 
