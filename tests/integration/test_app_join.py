@@ -515,6 +515,32 @@ class Size(Growing):
         self.kith("second", "forget", name)
         self.assert_all_is_well(["first", "second"])
 
+    def test_a_forgotten_node_is_no_seed_of_old_or_new_members(self):
+        def wait_until_nobody_is_missed(node):
+            def missed():
+                return json.loads(self.kith(node, "members", "-o", "json"))["clusters"][0]["not_members"]
+
+            wait_until(lambda: not missed(), 30, lambda: str(missed()), 0.1)
+
+        self.init()
+        self.start("first")
+        self.grow()
+        name = json.loads(self.kith("first", "members", "-o", "json"))["node"]
+        self.processes["first"].kill()
+        for node in ("second", "third"):
+            self.wait_for_members(node, 2)
+        printed = self.join("fourth", self.token(node="second"))
+        self.start("fourth")
+        self.wait_for_members("fourth", 3)
+        self.assertIn(f"\n  kith forget {name} -c fourth/kith.yaml\n", printed)
+        self.kith("fourth", "forget", name)
+        self.kith("second", "reload")
+        self.kith("third", "restart")
+        for node in ("second", "third", "fourth"):
+            wait_until_nobody_is_missed(node)
+        self.start("first")
+        self.wait_for_members("second", 4)
+
     def test_the_first_node_does_not_serve_alone_with_an_empty_disk(self):
         self.init()
         self.start("first")

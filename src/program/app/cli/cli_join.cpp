@@ -78,6 +78,7 @@ class Joining {
                  << config_option(source_.config, shell_.around) << '\n';
     }
     print_address(loaded.config, redeemed);
+    print_absent_members(loaded.config, redeemed.welcome);
     if (loaded.ok()) return {};
     return Error(Code::not_found,
                  "before the start, give this machine the files, variables or secrets that are named above. "
@@ -245,6 +246,17 @@ class Joining {
         << "to \":" << http.port << "\" in "
         << (redeemed.is_same_machine ? cluster_file_of(source_.config) : source_.config)
         << ", and run `kith restart" << config_option(source_.config, shell_.around) << "`.\n";
+  }
+
+  // One with this node's name is replaced by it.
+  void print_absent_members(const Config& config, const Welcome& welcome) const {
+    for (const std::string& name : welcome.absent_names) {
+      if (name == node_name(config)) continue;
+      shell_.out << "\nThe member " << printable(name)
+                 << " is missing, which blocks confirmations and backups. If it has stopped for good, run:\n"
+                 << "  kith forget " << shell_word(printable(name))
+                 << config_option(source_.config, shell_.around) << '\n';
+    }
   }
 
   Shell& shell_;

@@ -4,6 +4,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "app/join/token.h"
+#include "cluster/roster.h"
 #include "net/tls_stream.h"
 #include "runtime/random.h"
 
@@ -87,6 +88,9 @@ std::optional<Welcome> JoinDesk::redeem(const Bytes& identity) {
     if (!member.self && !(address && address->is_unspecified()))
       welcome.members.push_back(member.record.membership);
   }
+  const cluster::Roster roster = cluster_.roster();
+  for (const cluster::Roster::Node& each : roster.nodes)
+    if (!each.is_member) welcome.absent_names.insert(each.name);
   // A newcomer that takes the place of a missing node raises nothing.
   welcome.expected_nodes = std::max(cluster_.expected_nodes().value_or(0), members.size() + 1);
   welcome.earlier_nodes = std::max(last_number_, members.size());

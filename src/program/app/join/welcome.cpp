@@ -25,6 +25,7 @@ json::object Welcome::to_json() const {
   json::array& addresses = fields["members"].emplace_array();
   for (const Multiaddr& member : members) addresses.emplace_back(member.text());
   fields["member_names"] = json::array(member_names.begin(), member_names.end());
+  if (!absent_names.empty()) fields["absent_names"] = json::array(absent_names.begin(), absent_names.end());
   fields["expected_nodes"] = expected_nodes;
   fields["earlier_nodes"] = earlier_nodes;
   return fields;
@@ -56,6 +57,7 @@ Result<Welcome> Welcome::parse(std::string_view text) {
     welcome.members.push_back(std::move(*address));
   }
   for (std::string& name : find_strings(fields, "member_names")) welcome.member_names.insert(std::move(name));
+  for (std::string& name : find_strings(fields, "absent_names")) welcome.absent_names.insert(std::move(name));
   welcome.expected_nodes = std::min(find_uint(fields, "expected_nodes").value_or(0), kMaxNodes);
   welcome.earlier_nodes = std::min(find_uint(fields, "earlier_nodes").value_or(0), kMaxNodes);
   return welcome;

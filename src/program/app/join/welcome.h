@@ -27,6 +27,7 @@ struct Welcome {
   // The node adds these when the token is used.
   std::vector<Multiaddr> members;      // the membership addresses of the others
   std::set<std::string> member_names;  // with that of the node itself
+  std::set<std::string> absent_names;  // of the nodes that still count, and are missing
   size_t expected_nodes = 0;           // with the newcomer
   size_t earlier_nodes = 0;            // the members, and the newcomers that may not have started yet
 

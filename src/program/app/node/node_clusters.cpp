@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "app/configuration/changes.h"
+#include "app/join/joined_seeds.h"
 #include "app/status/warnings.h"
 #include "base/text.h"
 #include "cluster/metrics.h"
@@ -159,7 +160,9 @@ std::vector<std::string> NodeClusters::reconfigure(const std::vector<cluster::Cl
     cluster::Cluster* running = find(entry.name);
     if (running == nullptr) continue;
     running->leadership().prefer_first_label(entry.failover.prefers_first_label);
-    running->reload_expectations(entry);
+    cluster::ClusterConfig expected = entry;
+    if (config_.has_cluster_file) expected.seeds = seeds_in_use(entry.seeds, running->former_members());
+    running->reload_expectations(expected);
     if (running->reload_admission(entry.admission))
       log_.info("admission reloaded", {{"cluster", entry.name}, {"banned", entry.admission.banned.size()}});
     auto reloaded = running->reload_keys(entry.psks);
@@ -173,6 +176,20 @@ std::vector<std::string> NodeClusters::reconfigure(const std::vector<cluster::Cl
     }
   }
   return refused;
+}
+
+void NodeClusters::follow_forgotten_seeds() {
+  if (!config_.has_cluster_file) return;
+  for (const cluster::ClusterConfig& entry : config_.clusters) {
+    cluster::Cluster* running = find(entry.name);
+    // A node that still looks for its cluster needs every way in.
+    if (running == nullptr || running->has_unmet_members()) continue;
+    std::vector<Multiaddr> seeds = seeds_in_use(entry.seeds, running->former_members());
+    if (seeds == running->config().seeds) continue;
+    cluster::ClusterConfig expected = running->config();
+    expected.seeds = std::move(seeds);
+    running->reload_expectations(expected);
+  }
 }
 
 void NodeClusters::start() {

@@ -20,6 +20,7 @@ struct NodeClusters final : part::Part {
   std::string other_configurations() const;               // a sentence, or nothing
   // Takes the keys that reload. Returns what is refused, and why.
   std::vector<std::string> reconfigure(const std::vector<cluster::ClusterConfig>& fresh);
+  void follow_forgotten_seeds();  // see joined_seeds.h
 
   void start() override;
   part::Readiness readiness() const override;
