@@ -134,6 +134,7 @@ class QuickStarts(TutorialTest):
         status = self.type("kith status || true\n")
         self.assertRegex(status, f"app demo: .* is unhealthy: .*{cause}")
         self.assertNotIn("Does kith bridge run", status)
+        self.assertNotIn("\\", status)
         file.write_text(file.read_text().replace("ls /nowhere", bridge.mock()))
         wait_until(lambda: "demo_count" in tools(), 60, "the tools of the corrected server")
         self.assertRegex(self.type("kith stop 2>&1\n"), "(?s)stopped.*Browser sessions .* have ended")

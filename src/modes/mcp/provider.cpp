@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/readable.h"
 #include "base/text.h"
 #include "gateway/config.h"
 #include "gateway/upstream/servers.h"
@@ -156,7 +157,7 @@ void ServerState::note_failure(const Error& error, bool rests, MonoTime now) {
     longest_delay_ = Duration(0);
   }
   const std::lock_guard lock(mutex_);
-  last_error_ = printable(error.message(), kMaxLastErrorBytes);
+  last_error_ = readable(error.message(), kMaxLastErrorBytes);
   ++failure_count_;
 }
 

@@ -1,5 +1,6 @@
 #include "modes/mcp/upstream/transport.h"
 
+#include "base/readable.h"
 #include "base/text.h"
 #include "gateway/tls_profile.h"
 #include "http/client/send_text.h"
@@ -277,16 +278,16 @@ Error missing_response(const Incoming& incoming) {
     what += " (try again in " + std::to_string(*wait) + " s)";
   // A 401 may quote the credential, and a 5xx the server's insides, which only operators read.
   const std::string cause = status != 401 && status < 500 ? stated_cause(incoming) : "";
-  if (!cause.empty()) what.append(": ").append(printable(cause, kMaxCauseBytes));
+  if (!cause.empty()) what.append(": ").append(readable(cause, kMaxCauseBytes));
   const std::string inside = status >= 500 ? stated_cause(incoming) : "";
   return responded_with(status == 403 ? Code::denied : Code::protocol, what)
-      .noting(inside.empty() ? "" : ": " + printable(inside, kMaxCauseBytes));
+      .noting(inside.empty() ? "" : ": " + readable(inside, kMaxCauseBytes));
 }
 
 Error refused_request(std::string_view method, std::string_view error) {
-  const std::string message = printable(text_of(member(error, "message")), kMaxCauseBytes);
+  const std::string message = readable(text_of(member(error, "message")), kMaxCauseBytes);
   return responded_with(Code::protocol, std::string("an error to ").append(method).append(": ") +
-                                            (message.empty() ? printable(error, kMaxCauseBytes) : message));
+                                            (message.empty() ? readable(error, kMaxCauseBytes) : message));
 }
 
 void note_failure(Call& call, const App& app, const Error& error, bool was_listing) {

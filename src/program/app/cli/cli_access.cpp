@@ -3,6 +3,7 @@
 
 #include "app/cli/cli_node.h"
 #include "app/cli/cli_table.h"
+#include "base/readable.h"
 #include "http/message.h"
 
 namespace kith::app {
@@ -16,7 +17,7 @@ std::vector<std::string> access_cells(const json::object& row) {
           cell(row, "name"),
           cell(row, "part"),
           cell(row, "access"),
-          printable(find_string(row, "note"), 200)};
+          readable(find_string(row, "note"), 200)};
 }
 
 }  // namespace
@@ -27,11 +28,11 @@ std::string access_changes_text(const json::object& changes) {
   std::set<std::string_view> alerted;
   for (const json::object& one : objects_in(array_at(changes, "alerts"))) {
     alerted.insert(find_string(one, "text"));
-    out += "access: ATTENTION: " + printable(find_string(one, "text"), kMaxLineBytes) + "\n";
+    out += "access: ATTENTION: " + readable(find_string(one, "text"), kMaxLineBytes) + "\n";
   }
   for (const json::object& one : objects_in(array_at(changes, "changes")))
     if (!alerted.contains(find_string(one, "text")))
-      out += "access: " + printable(find_string(one, "text"), kMaxLineBytes) + "\n";
+      out += "access: " + readable(find_string(one, "text"), kMaxLineBytes) + "\n";
   if (find_uint(changes, "more").value_or(0) > 0) out += "access: and " + cell(changes, "more") + " more\n";
   return out.empty() && !changes.empty() ? "access: nobody gains or loses anything\n" : out;
 }

@@ -17,6 +17,7 @@
 #include "app/cli/applied_file.h"
 #include "app/cli/other_version.h"
 #include "app/configuration/keys.h"
+#include "base/readable.h"
 #include "base/text.h"
 #include "cloud/blocking_client.h"
 #include "config/typing.h"
@@ -302,7 +303,7 @@ class AdminClient {
       written += body["written"].is_int64() ? body["written"].as_int64() : 0;
       unchanged += body["unchanged"].is_int64() ? body["unchanged"].as_int64() : 0;
       for (const std::string& note : find_strings(body, "notes"))
-        shell_.err << "note: " << printable(note, 400) << '\n';
+        shell_.err << "note: " << readable(note, 400) << '\n';
       if (outcome["confirmed"] != json::value(false)) outcome = std::move(body);
     } while (in.peek() != std::istream::traits_type::eof());
     if (in.bad()) {

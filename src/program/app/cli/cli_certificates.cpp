@@ -3,6 +3,7 @@
 
 #include "app/cli/cli_node.h"
 #include "app/cli/cli_table.h"
+#include "base/readable.h"
 #include "http/message.h"
 
 namespace kith::app {
@@ -28,7 +29,7 @@ void print_certificates(Shell& shell, const json::array& profiles) {
          !find_string(profile, "next_try").empty() ? cell(profile, "next_try") : cell(served, "renew_at"),
          domains});
     if (const std::string_view warning = find_string(profile, "warning"); !warning.empty())
-      warnings += "warning: " + cell(profile, "id") + " " + printable(warning, kMaxWarningBytes) + "\n";
+      warnings += "warning: " + cell(profile, "id") + " " + readable(warning, kMaxWarningBytes) + "\n";
   }
   shell.out << (table.empty() ? "no TLS profile has acme\n" : table.text(""));
   shell.err << warnings;

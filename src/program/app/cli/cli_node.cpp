@@ -13,6 +13,7 @@
 #include "app/configuration/cluster_file.h"
 #include "app/configuration/compatibility.h"
 #include "app/versions/apply_advice.h"
+#include "base/readable.h"
 #include "base/text.h"
 #include "config/level_rules.h"
 #include "http/message.h"
@@ -265,7 +266,7 @@ bool NodeCommands::begin_restart() {
     return false;
   }
   for (const std::string& warning : find_strings(answer->body, "warnings"))
-    shell_.err << "warning: " << printable(warning, 600) << '\n';
+    shell_.err << "warning: " << readable(warning, 600) << '\n';
   return true;
 }
 

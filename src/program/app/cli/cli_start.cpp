@@ -13,6 +13,7 @@
 #include "app/cli/local_config.h"
 #include "app/cli/stdio_trial.h"
 #include "base/in_words.h"
+#include "base/readable.h"
 #include "base/text.h"
 #include "gateway/stdio_bridge.h"
 #include "platform/command.h"
@@ -274,7 +275,7 @@ class NodeStarter {
     if (!token) return;
     for (const std::string& error : try_stdio_servers(*text, *token)) {
       shell_.err << "warning: ";
-      for (const std::string_view line : split(error, '\n')) shell_.err << printable(line, 1000) << "\n  ";
+      for (const std::string_view line : split(error, '\n')) shell_.err << readable(line, 1000) << "\n  ";
       shell_.err << "Correct it in " << file << ". The bridge needs no restart.\n";
     }
   }

@@ -5,6 +5,7 @@
 #include "app/cli/cli_table.h"
 #include "app/configuration/changes.h"
 #include "app/upgrade/level_advice.h"
+#include "base/readable.h"
 #include "base/text.h"
 #include "http/message.h"
 
@@ -22,7 +23,7 @@ std::string uptime_text(int64_t seconds) {
 std::string status_text(const json::object& from, std::string_view key) {
   const json::value* value = find(from, key);
   if (value == nullptr || value->is_null()) return "";
-  if (value->is_string()) return printable(value->get_string());
+  if (value->is_string()) return readable(value->get_string(), 200);
   return value->is_array() ? joined(texts_at(from, key, 200)) : json::serialize(*value);
 }
 
@@ -83,11 +84,11 @@ int NodeCommands::status() {
   if (warnings.empty() && risks.empty() && exit_status == kDone) out << "Nothing needs attention.\n";
   const json::array& details = array_at(*body, "warning_details");  // a node of release 0.3.0 has none
   for (size_t i = 0; i < warnings.size(); ++i) {
-    if (warnings[i].is_string()) out << "warning: " << printable(warnings[i].get_string(), 1200) << '\n';
+    if (warnings[i].is_string()) out << "warning: " << readable(warnings[i].get_string(), 1200) << '\n';
     if (const json::object* detail = i < details.size() ? details[i].if_object() : nullptr)
       out << "  " << status_text(*detail, "code")
           << (status_text(*detail, "severity") == "critical" ? " (critical): " : ": ")
-          << printable(find_string(*detail, "remedy"), 1200) << '\n';
+          << readable(find_string(*detail, "remedy"), 1200) << '\n';
   }
   out << risks;
   if (!risks.empty() && !status_text(object_at(*body, "compatibility"), "comes_from").empty())

@@ -9,6 +9,7 @@
 
 #include "base/in_words.h"
 #include "base/json.h"
+#include "base/readable.h"
 #include "base/text.h"
 #include "base/utf8.h"
 
@@ -59,7 +60,7 @@ inline std::vector<std::reference_wrapper<const json::object>> objects_in(const 
 // The strings of a list. They come from other nodes too, and must not steer the terminal.
 inline std::vector<std::string> texts_at(const json::object& row, std::string_view key, size_t max_bytes) {
   std::vector<std::string> texts = find_strings(row, key);
-  for (std::string& text : texts) text = printable(text, max_bytes);
+  for (std::string& text : texts) text = readable(text, max_bytes);
   return texts;
 }
 

@@ -4,6 +4,7 @@
 #include "admin/api/every_node.h"
 #include "app/explain/explain_route.h"
 #include "app/node/node_parts.h"
+#include "base/readable.h"
 #include "base/text.h"
 #include "identity/health.h"
 #include "runtime/sync.h"
@@ -37,7 +38,7 @@ runtime::Task<admin::Report> report_connector_test(platform::Runtime& loops, Wor
   json::object report;
   report["status"] = tested ? "ok" : "failed";
   report["error"] = nullptr;
-  if (!tested) report["error"] = printable(tested.error().message(), 1000);
+  if (!tested) report["error"] = readable(tested.error().message(), 1000);
   co_return report;
 }
 

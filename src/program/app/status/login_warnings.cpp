@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/in_words.h"
+#include "base/readable.h"
 #include "base/text.h"
 #include "gateway/login/diagnosis.h"
 #include "gateway/mode_config.h"
@@ -115,7 +116,7 @@ void warn_of_outages(const identity::LoginLog& logins, const gateway::GatewayCon
     if (refusal.count > 0) {
       std::string message = "the provider refuses the credentials of the connector " + name;
       message.append(". Its oauthClientSecret or its key may have expired: ");
-      warnings.push_back({kLoginsFailing, message.append(printable(refusal.cause, 300))});
+      warnings.push_back({kLoginsFailing, message.append(readable(refusal.cause, 300))});
     }
     for (const Use use : {Use::login, Use::refresh}) {
       const bool is_login = use == Use::login;
@@ -128,7 +129,7 @@ void warn_of_outages(const identity::LoginLog& logins, const gateway::GatewayCon
           "the last " + std::to_string(outage.count) + (is_login ? " logins" : " refreshes");
       message.append(" with the connector ").append(name).append(" have failed: ");
       warnings.push_back(
-          {is_login ? kLoginsFailing : kRefreshesFailing, message.append(printable(outage.cause, 300))});
+          {is_login ? kLoginsFailing : kRefreshesFailing, message.append(readable(outage.cause, 300))});
     }
   }
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "app/configuration/compatibility.h"
+#include "base/readable.h"
 #include "base/text.h"
 #include "config/typing.h"
 
@@ -94,9 +95,9 @@ std::string changes_as_text(std::span<const BehaviorChange> changes) {
   std::string text;
   for (const BehaviorChange& change : changes) {
     text.append("- ").append(change.path.empty() ? "" : printable(change.path) + ": ");
-    text.append(printable(change.message, kMaxChangeText)).append(scope_text(change)).append("\n");
+    text.append(readable(change.message, kMaxChangeText)).append(scope_text(change)).append("\n");
     if (!change.remedy.empty())
-      text.append("  Remedy: ").append(printable(change.remedy, kMaxChangeText)).append("\n");
+      text.append("  Remedy: ").append(readable(change.remedy, kMaxChangeText)).append("\n");
   }
   return text;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "app/configuration/compatibility.h"
+#include "base/readable.h"
 #include "base/text.h"
 #include "config/typing.h"
 
@@ -38,8 +39,7 @@ void add_risks(json::object& shown, Compatibility level, std::span<const Behavio
 std::string risks_as_text(const json::object& shown) {
   std::string lines;
   for (const json::value& one : array_at(shown, "risks"))
-    if (one.is_object())
-      lines += "- " + printable(find_string(one.get_object(), "risk"), kMaxRiskText) + "\n";
+    if (one.is_object()) lines += "- " + readable(find_string(one.get_object(), "risk"), kMaxRiskText) + "\n";
   if (lines.empty()) return "";
   // The node may be of another release, with another newest level.
   const std::vector<std::string_view> quoted = split(find_string(shown, "line_to_add"), '"');

@@ -229,6 +229,16 @@ TEST(NodeCommands, reload_names_what_changed_and_what_is_wrong) {
   EXPECT_EQ(refused.err, "kith: the new configuration is not valid\nkith.yaml:1:1: error\n");
 }
 
+TEST(NodeCommands, warnings_keep_their_quotes_and_cannot_steer_the_terminal) {
+  const std::string warnings = R"("warnings":["set \"a\\b\":\none\r\n  two\u001b[2J\u009b\u202e\n"]})";
+  const std::string shown = R"(warning: set "a\b": one; two\x1b[2J\xc2\x9b\xe2\x80\xae)" "\n";
+  Bench bench;
+  bench.answers = {answer(R"({"changed":[],)" + warnings), answer(R"({"status":"up",)" + warnings)};
+  EXPECT_EQ(bench.run({"reload", "--socket", "/s"}).err, shown);
+  const std::string status = bench.run({"status", "--socket", "/s"}).out;
+  EXPECT_TRUE(status.ends_with(shown)) << status;
+}
+
 TEST(NodeCommands, restart_waits_until_the_node_serves_again) {
   Bench bench;
   bench.answers = {answer(R"({"status":"restarting"})", 202), answer(R"({"status":"draining"})"),
