@@ -21,6 +21,7 @@ GOOGLE = [*URL, "--provider", "google", "--tenant", "example.test", "--client-id
 OIDC = [*URL, "--provider", "oidc", "--issuer", "https://idp.example.test/", "--client-id", "1234"]
 OWN = [*URL, "--provider", "own"]
 TENANT_ID = "0a1b2c3d-0000-4000-8000-000000000001"
+GROUP_ID = "0a1b2c3d-0000-4000-8000-00000000000f"
 SECRET = 'it is "secret": #1 \\'
 ANSWERS = ["protect", URL[1], "google", "example.test", "", "1234", WIKI[1], "", "", "", "", SECRET]
 AUTHORITY = "https://127.0.0.1:9/directory"  # no node is started with it
@@ -125,7 +126,20 @@ class Protect(InFolder):
             seen = page.json()["target"], seen_headers(page)["remote-user"], seen_headers(page)["host"]
             self.assertEqual(seen, ("/echo/a", "alice", f"www.localhost:{port}"))
 
-    def start_behind_entra_id(self, allow="everyone"):
+    def test_the_id_of_a_secret_of_entra_id_is_warned_of(self):
+        entra = [*URL, "--provider", "entra", "--tenant", TENANT_ID, "--client-id", "1234"]
+        done = self.kith("init", *entra, *WIKI, typed=GROUP_ID + "\n")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("looks like the Secret ID", done.stderr)
+        self.assertNotIn(GROUP_ID, done.stdout + done.stderr)
+        self.assertIn("config_doubtful for connectors[0].oauthClientSecret", self.kith("validate").stderr)
+
+    def test_allow_takes_an_object_id_in_upper_case(self):
+        realm, browser, wiki = self.start_behind_entra_id(f"{{ groups: [{GROUP_ID.upper()}] }}", "azure")
+        realm.claims["groups"] = [GROUP_ID]
+        self.assertEqual(browser.open(wiki + "/echo").status, 200)
+
+    def start_behind_entra_id(self, allow="everyone", kind="oidc"):
         provider, port = MockProvider(self.run_.ports.next()), self.run_.ports.next()
         self.addCleanup(provider.close)
         realm, wiki = provider.realm("corp"), f"http://wiki.localhost:{port}"
@@ -137,6 +151,7 @@ class Protect(InFolder):
         named = f'issuer: "{realm.issuer}", oidcWellKnownURL:'
         self.config.write_text(self.config.read_text().replace("oidcWellKnownURL:", named))
         self.config.write_text(self.config.read_text().replace("allow: everyone", f"allow: {allow}"))
+        self.config.write_text(self.config.read_text().replace("type: oidc", f"type: {kind}"))
         self.start()
         browser = Browser(f"http://localhost:{port}").route(("127.0.0.1", port)).route(("127.0.0.1", port), wiki)
         self.addCleanup(browser.close)

@@ -16,6 +16,7 @@ GOOGLE = {
     "oauthClientSecret": "b",
     "oauthLoginRedirect": {"urls": ["https://app.example.test/oidc/callback"]},
 }
+GUID = "0a1b2c3d-0000-4000-8000-00000000000f"
 
 
 def behind(connector, **authorization):
@@ -147,6 +148,18 @@ class Files(ProcessTest):
         other = self.run_.path("former.yaml", "secrets: {a: b}", 0o600)
         for provider, place in ((f"secretfile://{other}", str(other)), ("env://", "the variable KITH_SECRET_ZONE")):
             self.assertIn(f'"zone" in {place}', self.shown({"node": {"zone": "<zone>"}}, KITH_SECRET_PROVIDER=provider))
+
+    def test_a_group_in_a_form_that_entra_id_does_not_send_is_warned_of(self):
+        def shown(group, **more):
+            rules = [{"and": [{"contains": ["{{ corp.groups }}", group]}]}]
+            return self.shown(behind(GOOGLE | {"type": "azure"} | more, rules=rules))
+
+        self.assertIn('list the object ID of "Finance"', shown("Finance"))
+        self.assertIn(f"lower case: write {GUID}", shown(GUID.upper()))
+        self.assertNotIn("warning", shown(GUID))
+        names = {"graphURL": "https://127.0.0.1:9", "graphGroups": {"names": True}}
+        for more in (names, {"type": "keycloak"}):
+            self.assertNotRegex(shown("Finance", **more), "error:|object ID")
 
     def test_google_for_everybody_is_warned_of(self):
         self.assertIn("allowAll: admits every Google account", self.shown(behind(GOOGLE)))

@@ -212,6 +212,7 @@ class PolicyChecker {
     const Template::Part *claim = &condition.left.parts.front(), *group = &condition.right.parts.front();
     if (!claim->is_claim) std::swap(claim, group);
     if (!claim->is_claim || group->is_claim) return;
+    warn_of_entra_group(checks_, path, claim->text, group->text);
     for (const identity::ConnectorSettings* source : identity::mappers_of(gateway_.connectors, claim->text)) {
       if (source->group_mapping->can_give(group->text)) continue;
       const std::string message = "the groupMapping of the connector \"" + source->name +

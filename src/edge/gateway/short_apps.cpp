@@ -9,6 +9,7 @@
 #include "config/checks.h"
 #include "gateway/mode_config.h"
 #include "identity/connectors/continuity/config.h"
+#include "identity/connectors/oidc/entra.h"
 #include "identity/keys.h"
 #include "identity/verified_address.h"
 
@@ -99,8 +100,11 @@ class AllowTranslator {
     refuse_guess("groups", with_groups);
     // The checks then say why nobody has such a group.
     if (with_groups.empty()) with_groups = sources_;
-    for (const auto* source : with_groups)
-      for (const std::string& group : groups) add(*source, "groups", group);
+    for (const auto* source : with_groups) {
+      const bool is_entra = identity::oidc::has_groups_of_entra(source);
+      for (const std::string& group : groups)
+        add(*source, "groups", is_entra && identity::oidc::is_guid(group) ? lower(group) : group);
+    }
   }
 
   void add_user(const std::string& user) {

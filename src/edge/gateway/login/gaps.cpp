@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <set>
 
+#include "base/text.h"
 #include "config/checks.h"
 #include "config/level_rules.h"
 #include "gateway/logout/level_rule.h"
 #include "identity/connector_type.h"
 #include "identity/connectors/continuity/config.h"
 #include "identity/connectors/oidc/config.h"
+#include "identity/connectors/oidc/entra.h"
 #include "identity/connectors/oidc/provider.h"
 
 namespace kith::gateway {
@@ -69,6 +71,23 @@ void warn_of_missing_groups(const Checks& checks, const std::string& path, const
     const std::string why = one->why_no_groups(around, here, is_needed);
     if (!why.empty())
       checks.reader.warn_at(path, "users of \"" + one->name + "\" may have no `groups`: " + why);
+  }
+}
+
+// A name is no slip, since no key says that a registration sends names. The status goes by what logins bring.
+void warn_of_entra_group(const Checks& checks, const std::string& path, std::string_view claim,
+                         std::string_view group) {
+  const std::string_view connector = claim.substr(0, claim.find('.'));
+  if (claim.substr(connector.size()) != ".groups" ||
+      !identity::oidc::has_groups_of_entra(identity::find_settings(checks.gateway.connectors, connector)))
+    return;
+  if (!identity::oidc::is_guid(group)) {
+    checks.reader.warn_at(path,
+                          "Entra ID sends the object IDs of groups, unless its groups claim is set to "
+                          "names: list the object ID of \"" +
+                              printable(group, 80) + "\"");
+  } else if (lower(group) != group) {
+    checks.reader.slip_at(path, "Entra ID sends object IDs in lower case: write " + lower(group));
   }
 }
 

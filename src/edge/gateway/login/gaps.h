@@ -13,6 +13,10 @@ namespace kith::gateway {
 void warn_of_missing_groups(const Checks& checks, const std::string& path, const std::string& connector,
                             bool is_needed);
 
+// At `path`, if a rule compares that claim with a group in a form that Entra ID does not send.
+void warn_of_entra_group(const Checks& checks, const std::string& path, std::string_view claim,
+                         std::string_view group);
+
 // At `path`, of a policy without rules, if everybody in the world has an account at one of these connectors.
 void warn_of_strangers(const Checks& checks, const std::string& path,
                        const std::vector<std::string>& connectors);

@@ -10,6 +10,7 @@
 #include "gateway/policy/tool_call.h"
 #include "http/chars.h"
 #include "identity/connectors/local/config.h"
+#include "identity/connectors/oidc/entra.h"
 #include "identity/own_users.h"
 #include "platform/wall_clock.h"
 
@@ -239,11 +240,6 @@ std::vector<std::string> groups_missed(const json::object& told) {
   return missed;
 }
 
-bool is_object_id(const std::string& group) {
-  return group.size() == 36 && std::ranges::count(group, '-') == 4 &&
-         group.find_first_not_of("0123456789abcdefABCDEF-") == std::string::npos;
-}
-
 // Why a denial may not mean that the user is outside the group. "" when nothing suggests that.
 std::string note_on_groups(const identity::Identity& who, std::string_view source,
                            const std::vector<std::string>& missed) {
@@ -257,7 +253,7 @@ std::string note_on_groups(const identity::Identity& who, std::string_view sourc
     return "Entra ID sends groups only if the registration has a groups claim, under Token configuration. "
            "People who are signed in get it at their next login or token refresh";
   const std::vector<std::string>& held = groups->second.values;
-  if (held.empty() || !std::ranges::all_of(held, is_object_id) || std::ranges::any_of(missed, is_object_id))
+  if (held.empty() || !std::ranges::all_of(held, identity::oidc::is_guid) || std::ranges::any_of(missed, identity::oidc::is_guid))
     return "";
   return "Entra ID has sent the object IDs of groups, and the rules have names: list the IDs instead";
 }

@@ -5,6 +5,7 @@
 #include "config/level_rules.h"
 #include "http/keys.h"
 #include "identity/connector_type.h"
+#include "identity/connectors/oidc/entra.h"
 #include "identity/connectors/oidc/provider.h"
 #include "identity/connectors/oidc/workload.h"
 
@@ -114,6 +115,10 @@ void warn_of_surprises(const OidcConnectorConfig& config, config::Reader& reader
   if (config.type == "google" && config.has_logins() && config.client_secret.empty() &&
       !reader.failed(path + ".oauthClientSecret"))
     reader.warn_at(path, "without oauthClientSecret Google refuses every login");
+  if (oidc::habits_of(config).is_entra && oidc::is_guid(config.client_secret.reveal_text()))
+    reader.slip_at(path + ".oauthClientSecret",
+                   "this looks like the Secret ID, with which Entra ID refuses every login: use the secret's "
+                   "Value, which Certificates & secrets shows only when the secret is new");
   if (config.type == "cognito" && config.logout_redirect_urls.empty() && !config.disable_provider_logout &&
       !config.logout_params.contains("logout_uri"))
     reader.warn_at(path, "without oauthLogoutRedirect.urls a logout leaves the user logged in at Cognito");

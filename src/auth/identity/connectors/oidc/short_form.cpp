@@ -6,6 +6,7 @@
 #include "config/checks.h"
 #include "config/tree_edit.h"
 #include "identity/connectors/oidc/config.h"
+#include "identity/connectors/oidc/entra.h"
 #include "identity/oidc/metadata.h"
 
 namespace kith::identity::oidc {
@@ -36,11 +37,6 @@ std::string_view why_tenants_are_needed(config::Node& connector, std::string_vie
       (url.empty() || is_at("/common/") || is_at("/organizations/") || is_at("/consumers/")))
     return "anybody can get a Microsoft account: list your directory's ID, as in tenants: [TENANT-ID]";
   return "";
-}
-
-bool is_entra_tenant_id(std::string_view text) {
-  return text.size() == 36 && std::ranges::count(text, '-') == 4 &&
-         text.find_first_not_of("0123456789abcdefABCDEF-") == std::string_view::npos;
 }
 
 }  // namespace
@@ -74,7 +70,7 @@ void derive_discovery_url(config::Reader& reader, const config::Node& node, Oidc
   }
   if (connector.type != "entra") return;
   // Tokens name their tenant by its ID alone, so with a domain nobody could log in.
-  if (!std::ranges::all_of(connector.tenants, is_entra_tenant_id)) {
+  if (!std::ranges::all_of(connector.tenants, is_guid)) {
     const config::Entry& tenants = *node.find("tenants");
     const auto inside = reader.enter(tenants);
     reader.mismatch(tenants.value, "the 36 characters of each Directory (tenant) ID");

@@ -7,6 +7,7 @@
 #include "base/in_words.h"
 #include "base/net.h"
 #include "base/text.h"
+#include "identity/connectors/oidc/entra.h"
 #include "identity/url_defaults.h"
 
 namespace kith::app {
@@ -24,14 +25,6 @@ constexpr InitFlag kClientSecretFlag{
     "--client-secret-file",
     "A file with Kith's client secret (default: KITH_CLIENT_SECRET, or else standard input)",
     "Client secret"};
-
-// RFC 9562, section 4.
-bool is_tenant_id(std::string_view text) {
-  constexpr std::string_view kShape = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
-  return std::ranges::equal(text, kShape, [](char c, char shape) {
-    return shape == '-' ? c == '-' : is_digit(c) || (lower(c) >= 'a' && lower(c) <= 'f');
-  });
-}
 
 Result<void> check_provider_domain(const std::string& value) {
   if (is_host_name(value) && value.find('.') != std::string::npos && !value.ends_with('.')) return {};
@@ -56,7 +49,7 @@ Result<std::string> google_connector_keys(Interview& interview) {
 
 Result<std::string> entra_connector_keys(Interview& interview) {
   return tenants_key(interview, [](const std::string& value) -> Result<void> {
-    if (is_tenant_id(value)) return {};
+    if (identity::oidc::is_guid(value)) return {};
     return unexpected_value(value, "the Directory (tenant) ID from the registration's Overview");
   });
 }
