@@ -1,5 +1,6 @@
 """`kith init` with the flags of a journey or with --ask, and kith.yaml in the current folder."""
 
+import html
 import json
 import os
 import pathlib
@@ -63,7 +64,8 @@ class InFolder(ProcessTest):
         self.assertLessEqual(max(len(re.findall(r"\w:(?: |$)", line)) for line in lines), 5, lines)
 
     def start(self):
-        self.run_.process("kith", [program().resolve(), "run"], cwd=self.folder).start()
+        self.node = self.run_.process("kith", [program().resolve(), "run"], cwd=self.folder)
+        self.node.start()
         wait_until(lambda: self.kith("health").returncode == 0, 60, self.run_.tails)
 
 
@@ -153,9 +155,13 @@ class Protect(InFolder):
         self.config.write_text(self.config.read_text().replace("allow: everyone", f"allow: {allow}"))
         self.config.write_text(self.config.read_text().replace("type: oidc", f"type: {kind}"))
         self.start()
+        return realm, self.browser_at(wiki), wiki
+
+    def browser_at(self, wiki):
+        port = urllib.parse.urlsplit(wiki).port
         browser = Browser(f"http://localhost:{port}").route(("127.0.0.1", port)).route(("127.0.0.1", port), wiki)
         self.addCleanup(browser.close)
-        return realm, browser, wiki
+        return browser
 
     def test_the_line_that_kith_backup_advises_gets_an_earlier_leaver_into_the_backup(self):
         _, browser, wiki = self.start_behind_entra_id()
@@ -199,6 +205,35 @@ class Protect(InFolder):
         ):
             self.assertRegex(self.kith("explain", wiki, "--user", *words).stdout, f"\nnote .*{note}")
         self.assertNotIn("\nnote", self.kith("explain", wiki, "--user", "alice", "--claim", "groups=Sales").stdout)
+
+    def test_a_login_without_groups_is_named_as_the_cause_and_can_be_repeated(self):
+        realm, browser, wiki = self.start_behind_entra_id(f"{{ groups: [{GROUP_ID}] }}", "azure")
+        refusal = browser.open(wiki + "/echo?a=b")
+        self.assertEqual(refusal.status, 403)
+        self.assertIn("your sign-in carried none", refusal.text)
+        wait_until(lambda: "reason=rules missing_claim=oidc.groups" in self.node.log_text(), 60, self.run_.tails)
+        self.assertRegex(self.kith("status").stdout, "wiki.localhost refuses .* connector oidc have brought none")
+
+        realm.claims["groups"] = [GROUP_ID]
+        link = html.unescape(re.search('href="([^"]*)"[^>]*>Sign in again', refusal.text)[1])
+        self.assertEqual(browser.open(urllib.parse.urljoin(wiki, link)).status, 200)
+        self.assertIn("Nothing needs attention.", self.kith("status").stdout)
+
+        # Others have brought groups, so these two are simply no members.
+        for claims in ({"groups": [TENANT_ID]}, {}):
+            realm.claims = claims
+            refusal = self.browser_at(wiki).open(wiki + "/echo")
+            self.assertEqual((refusal.status, "carried none" in refusal.text), (403, not claims))
+            self.assertIn("Nothing needs attention.", self.kith("status").stdout)
+
+    def test_a_name_in_rules_needs_attention_while_logins_bring_only_ids(self):
+        realm, browser, wiki = self.start_behind_entra_id("{ groups: [Finance] }", "azure")
+        realm.claims["groups"] = [GROUP_ID]
+        self.assertEqual(browser.open(wiki + "/echo").status, 403)
+        self.assertIn("have brought only IDs", self.kith("status").stdout)
+        realm.claims["groups"] = ["Finance"]
+        self.assertEqual(self.browser_at(wiki).open(wiki + "/echo").status, 200)
+        self.assertIn("Nothing needs attention.", self.kith("status").stdout)
 
     def test_explain_knows_the_groups_of_an_own_user_who_has_no_session(self):
         self.init("--url", f"http://localhost:{self.run_.ports.next()}", "--provider", "own", *WIKI)

@@ -36,6 +36,7 @@ MEANINGS = {
     "grants_left_behind": "`session.store` left a Redis cache that was removed at the same time.",
     "grants_not_moved": "Refresh tokens have not yet followed a change of `session.store`.",
     "grants_withheld": "Refresh tokens are refused, because missing members may have revoked them.",
+    "groups_missing": "Rules refuse users, and logins bring no groups, or only their IDs.",
     "journal_damaged": "All earlier tokens were revoked.",
     "journal_deleted": "A journal with revocations was gone at a start.",
     "journal_on_reserve": "The disk is full.",

@@ -14,6 +14,7 @@
 #include "gateway/hooks/hooks.h"
 #include "gateway/hooks/phases.h"
 #include "gateway/login/front_door.h"
+#include "gateway/login/group_gaps.h"
 #include "gateway/login/health_watch.h"
 #include "gateway/login/login.h"
 #include "gateway/login_notes.h"
@@ -487,10 +488,7 @@ Gateway::Answer Gateway::policy_phase(RequestContext& context) {
     add_factor_demand(*verdict.policy, login);
     return login_->begin(context, std::move(login));
   }
-  context.decision = "deny";
-  const std::string& page = context.app->config.unauthorized_page;
-  if (!page.empty() && is_navigation(context.request())) return answer_redirect(context, 302, page);
-  return answer_error(context, 403, "You are not allowed to see this.");
+  return answer_denial(context, verdict);
 }
 
 // Somebody may have been logged out whom this node takes for logged in. Another node may know better.

@@ -4,6 +4,7 @@
 #include "gateway/hooks/hooks.h"
 #include "gateway/hooks/phases.h"
 #include "gateway/hooks/runner.h"
+#include "gateway/login/group_gaps.h"
 #include "gateway/policy/access.h"
 #include "gateway/upstream/webdav.h"
 
@@ -78,11 +79,8 @@ runtime::Task<Gateway::Answer> Gateway::hooked_policy_phase(RequestContext& cont
     if (!has_responded) co_return answer_hook_failure(context);
     if (*has_responded) co_return already_responded();
     // Whatever that hook has put into the session, this request stays denied.
-    context.decision = "deny";
     context.reason = verdict->reason;
-    if (!app.unauthorized_page.empty() && is_navigation(context.request()))
-      co_return answer_redirect(context, 302, app.unauthorized_page);
-    co_return answer_error(context, 403, "You are not allowed to see this.");
+    co_return answer_denial(context, *verdict);
   }
   co_return policy_phase(context);
 }

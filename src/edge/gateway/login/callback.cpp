@@ -10,6 +10,7 @@
 #include "gateway/login/context_class.h"
 #include "gateway/login/diagnosis.h"
 #include "gateway/login/form_frame.h"
+#include "gateway/login/group_gaps.h"
 #include "gateway/login/login.h"
 #include "gateway/login/participants.h"
 #include "gateway/login/return_target.h"
@@ -235,6 +236,7 @@ runtime::Task<void> LoginFlow::authenticate_again(RequestContext& context, const
 runtime::Task<Result<std::string>> LoginFlow::create_session(RequestContext& context,
                                                              identity::Identity identity) {
   note_origin(context, identity);
+  note_groups_of_login(context, identity);
   identity::LoginLog::Facts facts = login_facts(identity);
   auto creating = sessions_.create(context.session, std::move(identity), context.now, cookie_scope(context));
   auto created = co_await std::move(creating);

@@ -11,6 +11,7 @@
 #include "gateway/user_apps.h"
 #include "identity/connectors.h"
 #include "metrics/alarm.h"
+#include "gateway/login/group_gaps.h"
 
 namespace kith::app {
 namespace {
@@ -48,6 +49,10 @@ constexpr metrics::WarningKind kRefreshesFailing{"refreshes_failing", metrics::S
 constexpr metrics::WarningKind kLoginOverPlainHttp{
     "login_over_plain_http", metrics::Severity::warning,
     "Serve that host over HTTPS, and redirect HTTP there. For a test, set session.cookie.disableSecure."};
+constexpr metrics::WarningKind kGroupsMissing{
+    "groups_missing", metrics::Severity::warning,
+    "Let the provider send the claim groups, and write groups in rules as it sends them. A login with such "
+    "groups ends the warning."};
 
 bool has_text_in_rules(const gateway::PolicyConfig& policy, std::string_view text) {
   for (const gateway::Rule& rule : policy.rules)
@@ -112,6 +117,8 @@ void warn_of_outages(const identity::LoginLog& logins, const gateway::GatewayCon
                                                  " began over plain HTTP, where it cannot finish"});
   for (const identity::ConnectorConfig& entry : gateway.connectors) {
     const std::string name(identity::connector_name(entry));
+    if (std::string gap = gateway::diagnose_groups(logins, name, now); !gap.empty())
+      warnings.push_back({kGroupsMissing, std::move(gap)});
     const identity::LoginLog::Outage refusal = logins.outage_of(name, Use::credentials);
     if (refusal.count > 0) {
       std::string message = "the provider refuses the credentials of the connector " + name;
