@@ -235,6 +235,14 @@ class Protect(InFolder):
         self.assertEqual(self.browser_at(wiki).open(wiki + "/echo").status, 200)
         self.assertIn("Nothing needs attention.", self.kith("status").stdout)
 
+    def test_a_client_in_allow_is_explained_and_needs_its_tokens_accepted(self):
+        self.init(*GOOGLE, *WIKI)
+        self.config.write_text(self.config.read_text().replace("allow: everyone", 'allow: { users: ["client:a"] }'))
+        self.assertIn('accessTokens.clients lacks "a"', self.kith("validate").stdout)
+        for user, decision in (("client:a", "allow"), ("client:b", "deny")):
+            told = json.loads(self.kith("explain", "wiki.example.test", "--user", user, "-o", "json").stdout)
+            self.assertEqual(told["decision"], decision)
+
     def test_explain_knows_the_groups_of_an_own_user_who_has_no_session(self):
         self.init("--url", f"http://localhost:{self.run_.ports.next()}", "--provider", "own", *WIKI)
         text = self.config.read_text().replace(":9900", f":{self.run_.ports.next()}")

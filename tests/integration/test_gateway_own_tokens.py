@@ -90,6 +90,22 @@ class Scene(ProcessTest):
         self.provider.nodes[0].wait_log(answer.header("X-Request-Id"), "bearer token refused", *logged)
 
 
+class AllowedClients(Scene):
+    @classmethod
+    def customize(cls, config, node):
+        super().customize(config, node)
+        local = config["connectors"][0]
+        namesake = {**local["users"][0], "username": "client:jwt", "claims": {"client_id": "jwt"}}
+        config["connectors"][0] = {**local, "users": [*local["users"], namesake]}
+        api = next(app for app in config["apps"] if app["name"] == "api")
+        del api["policies"]
+        api.update(idps=["local"], allow={"users": ["client:jwt", "opaque", "alice"]})
+
+    def test_allow_tells_a_client_from_a_person_of_its_name(self):
+        callers = [("jwt", None), ("jwt", "alice"), ("jwt", "client:jwt"), ("opaque", None)]
+        self.assertEqual([self.ask(self.token(*caller)).status for caller in callers], [200, 200, 403, 403])
+
+
 class Verification(Scene):
     def test_a_users_token_is_the_user_for_rules_and_headers(self):
         for kind in ("jwt", "opaque"):

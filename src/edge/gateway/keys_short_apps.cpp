@@ -31,7 +31,8 @@ Codec<AllowConfig> allow_codec() {
       {key("groups", &AllowConfig::groups, list(text("a group"), "a list of groups", true),
            "Admits the members of these groups."),
        key("users", &AllowConfig::users, list(allowed_user(), "a list of users", true),
-           "Admits these users, by a verified address, or by their name at a local, LDAP or SAML connector."),
+           "Admits these users, by a verified address, or by their name at a local, LDAP or SAML connector. "
+           "`client:ID` admits a client of accessTokens.clients."),
        key("domains", &AllowConfig::domains, list(domain, "a list of domains", true),
            "Admits users with a verified address in one of these domains. Subdomains do not count.")},
       "everyone, or a map of groups, users and domains");

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "config/checks.h"
 #include "gateway/mode_config.h"
+#include "gateway/policy/client_caller.h"
 #include "identity/connectors/continuity/config.h"
 #include "identity/connectors/oidc/entra.h"
 #include "identity/keys.h"
@@ -36,6 +37,7 @@ class AllowTranslator {
   AllowTranslator(config::Reader& reader, const GatewayConfig& gateway, std::string path,
                   const AppConfig& app)
       : reader_(reader),
+        app_(app),
         path_(std::move(path)),
         has_idps_(!app.allow_idps.empty() || reader.has(path_ + ".idps")) {
     if (!has_idps_) sources_ = connectors_for_people(gateway);
@@ -107,7 +109,16 @@ class AllowTranslator {
     }
   }
 
+  // A client stands in for a user of the first connector.
+  void add_client(const std::string& id) {
+    if (!sources_.empty()) add(*sources_.front(), kClientClaim, id);
+    if (!app_.access_tokens || std::ranges::count(app_.access_tokens->clients, id) == 0)
+      reader_.slip_at(path_ + ".allow.users", "the app's accessTokens.clients lacks \"" + printable(id, 80) +
+                                                  "\", so that client is not admitted");
+  }
+
   void add_user(const std::string& user) {
+    if (user.starts_with(kClientSubjectPrefix)) return add_client(user.substr(kClientSubjectPrefix.size()));
     AllowSources with_names = sources_;
     std::erase_if(with_names, [](const auto* source) { return source->name_claim().empty(); });
     for (const auto* source : with_names) add(*source, source->name_claim(), user);
@@ -125,6 +136,7 @@ class AllowTranslator {
   }
 
   config::Reader& reader_;
+  const AppConfig& app_;
   std::string path_;
   bool has_idps_;
   AllowSources sources_;

@@ -1,5 +1,6 @@
 #include "gateway/review/resource.h"
 
+#include "gateway/policy/client_caller.h"
 #include "identity/verified_address.h"
 
 namespace kith::gateway::review {
@@ -15,7 +16,7 @@ Answer either(Answer one, Answer other) {
 }
 
 bool Login::knows(std::string_view claim) const {
-  if (claim == "authenticated") return true;
+  if (claim == "authenticated" || claim == kClientClaim) return true;
   if (known) return known->contains(claim);
   // These tell how, when and from where somebody has logged in.
   if (claim == "acr" || claim == "amr" || claim == "auth_time") return false;

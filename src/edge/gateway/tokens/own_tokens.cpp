@@ -3,14 +3,12 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "gateway/policy/client_caller.h"
 #include "http/message.h"
 #include "identity/oidc/id_token.h"
 
 namespace kith::gateway {
 namespace {
-
-// Keeps a client apart from a user of the same name, in rules and at the application.
-constexpr std::string_view kClientSubjectPrefix = "client:";
 
 Error own_token_refusal(std::string why) { return {Code::unauthenticated, std::move(why), Side::client}; }
 
@@ -46,6 +44,7 @@ Identities identities_of_client(const AppConfig& app, const json::object& claims
     client.issuer = find_string(claims, "iss");
     client.subject = std::string(kClientSubjectPrefix).append(client_id);
     client.claims["client_id"].values.emplace_back(client_id);
+    client.claims[std::string(kClientClaim)].values.emplace_back(client_id);
   }
   return identities;
 }

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "gateway/config.h"
 #include "gateway/policy/access.h"
+#include "gateway/policy/client_caller.h"
 #include "gateway/policy/explanation.h"
 #include "gateway/policy/tool_call.h"
 #include "http/chars.h"
@@ -186,6 +187,9 @@ Result<ExplainedUser> user_of(const gateway::GatewayConfig& config, const Explai
   if (user.identities.empty())
     user = {{identity_named(connectors.front(), options.user.empty() ? "somebody" : options.user)},
             "command line"};
+  if (user.source == "command line" && options.user.starts_with(gateway::kClientSubjectPrefix))
+    given[std::string(gateway::kClientClaim)].values = {
+        options.user.substr(gateway::kClientSubjectPrefix.size())};
   for (identity::Identity& who : user.identities)
     for (const auto& [name, claim] : given) who.claims[name] = claim;
   return user;
@@ -253,7 +257,8 @@ std::string note_on_groups(const identity::Identity& who, std::string_view sourc
     return "Entra ID sends groups only if the registration has a groups claim, under Token configuration. "
            "People who are signed in get it at their next login or token refresh";
   const std::vector<std::string>& held = groups->second.values;
-  if (held.empty() || !std::ranges::all_of(held, identity::oidc::is_guid) || std::ranges::any_of(missed, identity::oidc::is_guid))
+  if (held.empty() || !std::ranges::all_of(held, identity::oidc::is_guid) ||
+      std::ranges::any_of(missed, identity::oidc::is_guid))
     return "";
   return "Entra ID has sent the object IDs of groups, and the rules have names: list the IDs instead";
 }
