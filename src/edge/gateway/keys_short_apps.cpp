@@ -35,7 +35,7 @@ Codec<AllowConfig> allow_codec() {
            "`client:ID` admits a client of accessTokens.clients."),
        key("domains", &AllowConfig::domains, list(domain, "a list of domains", true),
            "Admits users with a verified address in one of these domains. Subdomains do not count.")},
-      "everyone, or a map of groups, users and domains");
+      "everyone, or a map of groups, users and domains, such as { groups: [finance] }");
   codec.shape.inner = {choice_shape({"everyone"})};
   codec.read = [read = codec.read, shape = codec.shape](config::Reader& reader, const Node& node,
                                                         AllowConfig& out) {

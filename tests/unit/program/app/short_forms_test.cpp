@@ -149,6 +149,8 @@ TEST(ShortForms, a_problem_names_the_key_that_was_written) {
   const std::string client = "{type: oidc, name: g, redirectURLs: ['https://g.test/cb'], secret: s, ";
   const std::vector<std::array<std::string, 3>> cases = {
       {kShortOkta, short_wiki("allow: all"), "apps[0].allow: expected everyone, or a map"},
+      {kShortOkta, short_wiki("allow: finance"), "such as { groups: [finance] }"},
+      {kShortOkta, short_wiki("allow: [finance]"), "such as { groups: [finance] }"},
       {kShortOkta, short_wiki("allow: {users: ['*@example.test']}"), "apps[0].allow.users[0]: expected an"},
       {kShortOkta, short_wiki("allow: {users: [ann]}"), "apps[0].allow.users: \"ann\" is no address"},
       {kShortOkta, short_wiki("allow: {domains: ['@example.test']}"), "apps[0].allow.domains[0]: expected a"},
