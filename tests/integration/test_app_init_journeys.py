@@ -195,6 +195,17 @@ class Protect(InFolder):
         self.assertEqual(browser.open(wiki + "/echo").status, 200)
         self.assertIn("Nothing needs attention.", self.kith("status").stdout)
 
+    def test_an_unknown_tenant_needs_attention_after_one_login(self):
+        realm, browser, wiki = self.start_behind_entra_id()
+        refusal = {"error": "invalid_tenant", "error_description": "AADSTS90002: Tenant not found."}
+        realm.replies["metadata"] = lambda _: (400, refusal, {})
+        page = browser.open(wiki + "/echo")
+        self.assertEqual((page.status, "AADSTS" in page.text), (503, False))
+        self.assertRegex(self.kith("status").stdout, "warning: .*tenant.*connector oidc.*answered 400: AADSTS90002")
+        del realm.replies["metadata"]
+        wait_until(lambda: browser.open(wiki + "/echo").status == 200, 60, self.run_.tails)
+        self.assertIn("Nothing needs attention.", self.kith("status").stdout)
+
     def test_explain_says_why_a_group_of_entra_id_is_missed(self):
         _, browser, wiki = self.start_behind_entra_id("{ groups: [Finance] }")
         self.assertEqual(browser.open(wiki + "/echo").status, 403)

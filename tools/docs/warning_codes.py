@@ -50,7 +50,7 @@ MEANINGS = {
     "llm_guesses_uncorrected": "A model has a price now, but its past calls keep the guess.",
     "llm_prices_guessed": "A model or a tier that was called in the last week has a guessed price.",
     "llm_prices_missing": "A model that was called in the last week has no price.",
-    "logins_failing": "Three logins failed in a row, or one with `invalid_client`.",
+    "logins_failing": "Three logins failed in a row, or one for a wrong tenant, issuer or secret.",
     "mcp_tools_withheld": "A server with pinned tools has unreviewed definitions.",
     "member_missing": "A node has gone without leaving, or cannot join.",
     "memory_over_limit": "Requests with a body over 16 KiB may get 503.",

@@ -16,6 +16,9 @@
 
 namespace kith::identity {
 
+// The other side says that it has nothing at the value's address, so waiting will not help.
+inline constexpr Cause kAddressRefused{"address_refused"};
+
 struct CacheTimes {
   Duration refresh = 1h;
   Duration keep = 24h;        // how old a value may get when no newer one can be had
@@ -41,7 +44,9 @@ class Cached {
     const bool may_wait = !value_ || pause_ == Duration(0);
     if (!fresh && (fetching_ ? may_wait : loop_.now() >= retry_at_)) co_await update();
     if (value_ && loop_.now() < fetched_at_ + times_.keep) co_return Result<Value>(value_);
-    co_return Error(Code::unavailable, what_ + ": " + last_error_, Side::upstream);
+    Error failure(Code::unavailable, what_ + ": " + last_error_, Side::upstream);
+    if (is_address_refused_) co_return std::move(failure).because(kAddressRefused);
+    co_return failure;
   }
 
   // For a caller whom the value `seen` did not serve (a key is missing in it): a newer one, if there
@@ -77,6 +82,7 @@ class Cached {
     } else {
       pause_ = std::clamp(pause_ * 2, times_.first_pause, times_.longest_pause);
       last_error_ = fetched.error().message();
+      is_address_refused_ = fetched.error().is(kAddressRefused);
       log_.warn("cannot fetch " + what_, {{"error", last_error_}, {"retry_in", format_duration(pause_)}});
     }
     retry_at_ = loop_.now() + pause_;
@@ -95,6 +101,7 @@ class Cached {
   std::optional<MonoTime> renewed_at_;
   Duration pause_{0};
   std::string last_error_;
+  bool is_address_refused_ = false;
   bool fetching_ = false;
   runtime::Event done_;
 };

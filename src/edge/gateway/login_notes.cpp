@@ -1,6 +1,8 @@
 #include "gateway/login_notes.h"
 
+#include "gateway/login/diagnosis.h"
 #include "gateway/notices.h"
+#include "identity/cached.h"
 #include "identity/connector.h"
 
 namespace kith::gateway {
@@ -49,8 +51,10 @@ LoginLog::Facts login_facts(const identity::Identity& who) {
 void note_login(const RequestContext& context, LoginLog::Facts facts) {
   facts.outcome = LoginLog::Outcome::login;
   context.logged_in = facts.subject;
-  if (context.login_log != nullptr && context.connector != nullptr)
+  if (context.login_log != nullptr && context.connector != nullptr) {
     context.login_log->end_outage(std::string(context.connector->name()), LoginLog::Use::credentials);
+    context.login_log->end_outage(wrong_address_outage(context.connector->name()));
+  }
   note_request(context, std::move(facts));
 }
 
@@ -66,6 +70,8 @@ void note_login_outage(const RequestContext& context, const Error& error) {
   if (context.login_log == nullptr || context.connector == nullptr) return;
   const std::string connector(context.connector->name());
   context.login_log->note_outage(connector, error.message(), context.now);
+  if (error.is(identity::kAddressRefused))
+    context.login_log->note_outage(wrong_address_outage(connector), error.message(), context.now);
   if (error.is(identity::kClientRefused))
     context.login_log->note_outage(connector, error.message(), context.now, LoginLog::Use::credentials);
 }

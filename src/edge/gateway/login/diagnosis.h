@@ -21,6 +21,11 @@ std::string diagnose_missing_login_cookie(const RequestContext& context);
 // can have this name.
 inline constexpr const char* kPlainHttpOutage = "plain HTTP";
 
+// Likewise, the outage of a connector whose provider does not know the address of its documents.
+inline std::string wrong_address_outage(std::string_view connector) {
+  return std::string(connector) + " at a wrong address";
+}
+
 // The request has no usable session cookie, although the browser has just been given one.
 // "" when it does have one.
 std::string diagnose_missing_session_cookie(const RequestContext& context);

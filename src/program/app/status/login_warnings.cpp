@@ -7,11 +7,11 @@
 #include "base/readable.h"
 #include "base/text.h"
 #include "gateway/login/diagnosis.h"
+#include "gateway/login/group_gaps.h"
 #include "gateway/mode_config.h"
 #include "gateway/user_apps.h"
 #include "identity/connectors.h"
 #include "metrics/alarm.h"
-#include "gateway/login/group_gaps.h"
 
 namespace kith::app {
 namespace {
@@ -125,9 +125,15 @@ void warn_of_outages(const identity::LoginLog& logins, const gateway::GatewayCon
       message.append(". Its oauthClientSecret or its key may have expired: ");
       warnings.push_back({kLoginsFailing, message.append(readable(refusal.cause, 300))});
     }
+    const identity::LoginLog::Outage unknown = logins.outage_of(gateway::wrong_address_outage(name));
+    const bool is_unknown = unknown.count > 0 && now - unknown.last <= kOutageShownFor;
+    if (is_unknown) {
+      std::string message = "the provider does not know the tenant or the issuer of the connector " + name;
+      warnings.push_back({kLoginsFailing, message.append(": ").append(printable(unknown.cause, 300))});
+    }
     for (const Use use : {Use::login, Use::refresh}) {
       const bool is_login = use == Use::login;
-      if (is_login && refusal.count > 0) continue;
+      if (is_login && (refusal.count > 0 || is_unknown)) continue;
       const identity::LoginLog::Outage outage = logins.outage_of(name, use);
       if (outage.count < kFailuresOfAnOutage ||
           now - outage.last > (is_login ? kOutageShownFor : kRefreshOutageShownFor))

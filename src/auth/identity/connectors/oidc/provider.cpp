@@ -45,6 +45,18 @@ std::string label_of(const OidcConnectorConfig& config, const ProviderOptions& o
 
 bool is_redirect(int status) { return (status >= 301 && status <= 303) || status == 307 || status == 308; }
 
+// Entra ID says in the form of RFC 6749 section 5.2 that it does not know a tenant.
+Error document_refusal(std::string answered, const Answer& answer) {
+  if (const Result<json::value> body = parse_json(answer.body); body && body->is_object()) {
+    std::string_view said = find_string(body->get_object(), "error_description");
+    if (said.empty()) said = find_string(body->get_object(), "error");
+    if (!said.empty()) answered += ": " + printable(said);
+  }
+  Error refusal(Code::unavailable, std::move(answered), Side::upstream);
+  if (answer.status == 400 || answer.status == 404) return std::move(refusal).because(kAddressRefused);
+  return refusal;
+}
+
 // The target has to be a URL that the metadata could have named itself.
 Result<http::Url> redirect_target(const http::Url& from, const std::string& location, bool plain_http) {
   std::string target = location;
@@ -180,7 +192,7 @@ runtime::Task<Result<Answer>> Provider::get_document(Call call, Duration timeout
     if (answer.status == 200) co_return answer;
     const std::string answered = call.url.text() + " answered " + std::to_string(answer.status);
     if (!is_redirect(answer.status) || answer.location.empty() || redirects == kMaxRedirects)
-      co_return Error(Code::unavailable, answered, Side::upstream);
+      co_return document_refusal(answered, answer);
     Result<http::Url> next = redirect_target(call.url, answer.location, config_.allow_plain_http);
     if (!next) co_return std::move(next).error().within(answered);
     call.url = std::move(*next);
