@@ -267,6 +267,13 @@ class Protect(InFolder):
         told = json.loads(self.kith("explain", "wiki.example.test", "--user", "ann", "-o", "json").stdout)
         self.assertEqual(told["decision"], "deny")
 
+    def test_a_refusal_shows_the_address_that_rules_match(self):
+        realm, browser, wiki = self.start_behind_entra_id("{ users: [ann@example.test] }")
+        realm.claims = {"preferred_username": "Ann.Lee@example.test", "email": "ann@example.test"}
+        refusal = browser.open(wiki + "/echo")
+        self.assertEqual(refusal.status, 403)
+        self.assertIn("signed in as <strong><bdi>ann.lee@example.test<", refusal.text)
+
     def test_a_session_is_listed_with_the_name_and_address_that_applications_get_from_entra_id(self):
         _, browser, wiki = self.start_behind_entra_id()
         self.assertEqual(seen_headers(browser.open(wiki + "/echo"))["remote-email"], "ann@example.test")

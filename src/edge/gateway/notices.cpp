@@ -1,9 +1,11 @@
 #include "gateway/notices.h"
 
+#include "base/text.h"
 #include "gateway/config.h"
 #include "gateway/hook_definition.h"
 #include "gateway/login/login.h"
 #include "gateway/login/return_target.h"
+#include "identity/verified_address.h"
 
 namespace kith::gateway {
 
@@ -59,7 +61,11 @@ std::string shown_name(const identity::Identity& who) {
 
 std::string signed_in_user(const RequestContext& context) {
   const Identities& identities = context.session.identities();
-  return identities.empty() ? std::string() : shown_name(latest_login(identities));
+  if (identities.empty()) return {};
+  // Rules match this address, which at Entra ID may differ from the claim `email`.
+  std::string address = identity::verified_address(latest_login(identities));
+  std::string name = shown_name(latest_login(identities));
+  return address.empty() || iequals(address, name) ? name : address;
 }
 
 std::vector<identity::Link> error_links(const RequestContext& context, int status) {
