@@ -13,10 +13,11 @@ namespace {
 
 bool is_alnum(char c) { return is_digit(c) || (lower(c) >= 'a' && lower(c) <= 'z'); }
 
-Error no_such(std::string_view name, const std::string& sought_in) {
-  return Error(Code::not_found,
-               "there is no secret named \"" + printable(name) + "\" in " + printable(sought_in, 1000),
-               Side::config);
+Error no_such(std::string_view name, const std::string& sought_in, const std::string& remedy = "") {
+  return Error(
+      Code::not_found,
+      "there is no secret named \"" + printable(name) + "\" in " + printable(sought_in, 1000) + remedy,
+      Side::config);
 }
 
 class SecretFile final : public SecretProvider {
@@ -26,7 +27,8 @@ class SecretFile final : public SecretProvider {
 
   Result<crypto::Secret> find(std::string_view name) override {
     auto at = values_.find(name);
-    if (at == values_.end()) return no_such(name, path_);
+    if (at == values_.end())
+      return no_such(name, path_, ": add `" + printable(name) + ": \"VALUE\"`, indented below `secrets:`");
     return at->second;
   }
   bool is_written(std::string_view name) const override { return values_.contains(name); }

@@ -27,7 +27,9 @@ TEST(Secrets, a_secret_file_holds_pairs_under_one_key) {
   EXPECT_EQ(value_of(*provider, "a"), "one");
   EXPECT_EQ(value_of(*provider, "secrets.a"), "one");
   EXPECT_EQ(value_of(*provider, "b.c"), "two");
-  EXPECT_EQ(value_of(*provider, "c"), "error: there is no secret named \"c\" in /s.yaml");
+  EXPECT_EQ(
+      value_of(*provider, "c"),
+      "error: there is no secret named \"c\" in /s.yaml: add `c: \"VALUE\"`, indented below `secrets:`");
 }
 
 TEST(Secrets, a_secret_file_that_others_may_read_is_refused) {
