@@ -426,6 +426,12 @@ class OneNode(MailTest):
         self.assertNotIn("invitations", self.kith("users", "import", again))
         self.assertEqual(heading(self.post(link_in(smtp.of("late@example.test")[1]))[1]), "Your account is ready")
 
+    def test_an_import_renews_no_link_of_a_namesake_without_an_address(self):
+        self.start(self.server().configure)
+        self.kith("users", "invite", "ann", "--name", "Ann Admin")
+        file = self.run_.path("staff.csv", "username,name\nann,Ann Other\n")
+        self.assertFalse(json.loads(self.kith("users", "import", "--resend", file, "-o", "json")).get("invitations"))
+
     def test_an_import_with_resend_mails_what_a_failing_server_has_not_taken(self):
         smtp = self.server()
         self.start(lambda config: smtp.configure(config, password="wrong"))

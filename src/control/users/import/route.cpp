@@ -116,8 +116,7 @@ class OwnService::Import {
   bool renews_invitation(const Arrival& arrival, const ImportVerdict& verdict) const {
     const OwnUser &given = arrival.user, &stored = verdict.user;
     if (verdict.act != ImportAct::keep || !arrival.is_listed || !gets_link(arrival)) return false;
-    if (!iequals(given.email, stored.email) &&
-        !(given.email.empty() && iequals(given.username, stored.email)))
+    if (stored.email.empty() || !iequals(given.email.empty() ? given.username : given.email, stored.email))
       return false;
     const json::object view = service_.view_of(stored);
     const std::string_view status = find_string(view, "status");
@@ -177,8 +176,8 @@ class OwnService::Import {
   void plan(const Arrival& arrival, ImportVerdict verdict, std::vector<Change>& changes) {
     const bool is_new = verdict.act == ImportAct::create;
     if (renews_invitation(arrival, verdict))
-      service_.add_link(*settings_,
-                        changes.emplace_back(Change{verdict.user, request_.caller, "own_user.link_made"}));
+      service_.redirect_link(
+          *settings_, changes.emplace_back(Change{verdict.user, request_.caller, "own_user.link_made"}));
     if (!is_new && verdict.factors.empty()) return;
     Change& change = changes.emplace_back(
         Change{std::move(verdict.user), request_.caller, is_new ? kCreated : "factor.imported"});
@@ -239,6 +238,8 @@ class OwnService::Import {
       Result<bool> mailed = false;
       if (failures_in_a_row < kImportMailFailures && parts_.loop.now() < deadline)
         mailed = co_await service_.mail_link(change);
+      else if (service_.mailer().is_configured() && !change.user.email.empty())
+        has_failed = true;
       if (!mailed) {
         ++failures_in_a_row;
         has_failed = true;
@@ -255,8 +256,10 @@ class OwnService::Import {
       co_await take_turns(++count);
     }
     if (has_failed)
-      problems_.warning("the import",
-                        "to mail the invitations once mail works, import these users again with --resend");
+      problems_.warning(
+          "the import",
+          "some invitations were not mailed. Once mail works, import only those users again with "
+          "--resend, which ends their earlier links");
   }
 
   static constexpr const char* kCreated = "own_user.created";
