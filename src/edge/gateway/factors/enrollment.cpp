@@ -165,7 +165,8 @@ Result<void> CeremonyStep::check_way_in(const identity::Factor& leaving) const {
 }
 
 // A session does not record which passkey has opened it. A mark on the user's scope would end this ceremony
-// too, so the sessions are ended one by one, as on the account page.
+// too, so the sessions are ended one by one. They are revoked, since a logout would spare the device's
+// refresh tokens of clients with `outlivesLogout`.
 CeremonyStep::Done CeremonyStep::end_other_sessions() {
   const identity::FactorOwner owner = owner_of(ceremony_.user);
   const store::Key scope = scope_of(owner.connector, owner.subject);
@@ -186,7 +187,7 @@ CeremonyStep::Done CeremonyStep::end_other_sessions() {
   auto visiting = node_.store.visit(codes_.loop, std::move(seen));
   KITH_CO_TRY_VOID(co_await std::move(visiting));
   for (const state::SessionListing& other : others) {
-    auto ending = node_.store.revoke(codes_.loop, other.key, state::EndReason::logout,
+    auto ending = node_.store.revoke(codes_.loop, other.key, state::EndReason::administrator,
                                      other.view.record->expires, context_.routes.config.session.ack,
                                      codes_.loop.now() + SessionManager::kStoreTimeout);
     const Result<state::SessionWrite> ended = co_await std::move(ending);
