@@ -561,6 +561,18 @@ class Models(InFolder):
             printed = self.init("--force", *URL, "--budget", "50", "--models", f"lab={kind},http://127.0.0.1:9/v1")
             self.assertEqual("Budgets do not count" in printed, has_note, printed)
 
+    def test_an_address_without_a_path_gets_that_of_its_type(self):
+        for kind, given, path in (
+            ("compatible", "", "/v1"),
+            ("anthropic", "", "/v1"),
+            ("gemini", "", "/v1beta"),
+            ("deepseek", "", ""),
+            ("compatible", "/", "/"),
+            ("vllm", "/api", "/api"),
+        ):
+            self.init("--force", *URL, "--budget", "50", "--models", f"lab={kind},http://127.0.0.1:9{given}")
+            self.assertIn(f'base_url: "http://127.0.0.1:9{path}"', self.config.read_text())
+
     def test_prices_are_fetched_only_on_request(self):
         self.init(*URL, *self.MODELS)
         self.assertNotIn("prices:", self.config.read_text())

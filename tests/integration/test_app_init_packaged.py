@@ -61,6 +61,12 @@ class Packaged(ProcessTest):
         asked = (self.run_.dir / "asked").read_text().splitlines()
         self.assertEqual(asked, ["enable kith", "restart kith", "enable kith-bridge", "restart kith-bridge"])
 
+    def test_a_start_names_the_provider_whose_models_are_unknown(self):
+        models = "--models lab=compatible,http://127.0.0.1:9 --models stand-in --budget 5"
+        printed = self.play(f"kith init --url http://localhost:8080 {models} --start")
+        self.assertRegex(printed, "warning: .* provider lab .*127.0.0.1:9/v1/models fails: .*\n  Correct .*base_url")
+        self.assertNotIn("provider stand-in", printed)
+
     def test_plain_init_writes_here_and_commands_still_address_the_service(self):
         printed = self.play(f"{SYSTEMD}kith init\nkith status || {TOOLS}")
         self.assertRegex(printed, "(?s)wrote kith.yaml.*run -c kith.yaml.*/run/kith/kith.sock.*systemctl restart kith")

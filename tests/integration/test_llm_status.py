@@ -30,6 +30,26 @@ class Status(GatewayTest):
             wait_until(lambda node=node: self.has_line(node, f"{gauge} 1"), 30, "a closed breaker", 0.2)
             self.assertNotIn(sentence, self.warnings(node))
 
+    def test_a_provider_that_fails_to_list_its_models_needs_attention_until_they_are_known(self):
+        wrong_key = self.provider(self.west, api_key="a-mistyped-key-0123456789")
+        hint = "fails to list its models"
+        for node in self.nodes:
+            wait_until(lambda node=node: f"provider {wrong_key} is known" in self.warnings(node), 30, "a warning", 0.2)
+            self.assertIn(f"{self.west.url}/v1/models fails: status 401 (it refuses the api_key)", self.warnings(node))
+        refusal = self.assert_refused(self.chat("only-there"), 404, "model_not_found").json()["error"]["message"]
+        self.assertIn(hint, refusal)
+        self.assertNotIn(self.west.url, refusal)
+
+        self.put("providers", wrong_key, self.west.config("openai", api_key="may-not-list-0123456789", models=["m"]))
+        self.admin.call("POST", "/runtime/refresh")
+        self.assertNotIn(wrong_key, self.warnings(self.nodes[0]))
+        self.assertNotIn(hint, self.chat("only-there").json()["error"]["message"])
+
+    def test_the_warning_of_a_wrong_address_names_the_base_url(self):
+        name = self.provider(self.west, base_url=f"http://127.0.0.1:{self.admin.port}/nowhere")
+        wait_until(lambda: f"provider {name} is known" in self.warnings(self.nodes[0]), 30, "a warning", 0.2)
+        self.assertIn("/nowhere/models fails: status 404 (the base_url", self.warnings(self.nodes[0]))
+
     def test_a_budget_without_thresholds_has_metrics_too(self):
         self.put("model-pricing", "east/gpt-5", {"input_per_mtok": 0, "output_per_mtok": 50_000})
         budget = self.put("budgets", "/watched/315000000", {"amount": 4})

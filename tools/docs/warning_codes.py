@@ -47,6 +47,7 @@ MEANINGS = {
     "llm_limits_fragile": "Strict limits would have no majority after the loss of one region or node.",
     "llm_limits_share_unreachable": "Missing nodes hold a share of each limit.",
     "llm_limits_voters_lost": "Forgotten or replaced nodes may have counted spending alone.",
+    "llm_models_unknown": "A provider fails to list its models, and none is configured.",
     "llm_guesses_uncorrected": "A model has a price now, but its past calls keep the guess.",
     "llm_prices_guessed": "A model or a tier that was called in the last week has a guessed price.",
     "llm_prices_missing": "A model that was called in the last week has no price.",

@@ -5,8 +5,29 @@
 #include "base/text.h"
 #include "modes/llm/factory.h"
 #include "modes/llm/routing/breaker_rules.h"
+#include "modes/llm/routing/plan.h"
 
 namespace kith::modes::llm {
+namespace {
+
+constexpr metrics::WarningKind kModelsUnknown{
+    "llm_models_unknown", metrics::Severity::warning,
+    "Correct the provider's api_key or base_url, and reload. If it has no list of models, name them in its "
+    "key models."};
+
+// Many servers have no list, and some keys may not read it. That is no fault once the models are configured.
+void warn_of_unknown_models(const Catalog& catalog, const Provider& provider, metrics::Warnings& out) {
+  const std::string error = provider.state->discovered().error;
+  if (!provider.discovers() || error.empty() || !models_of(catalog, provider).empty()) return;
+  std::string message = "no model of the provider " + provider.name + " is known, since " +
+                        printable(provider.base.origin() + provider.base.target.path, 200) +
+                        "/models fails: " + printable(error, 300);
+  if (error == "status 401" || error == "status 403") message += " (it refuses the api_key)";
+  if (error == "status 404") message += " (the base_url may be wrong, or lack a path such as /v1)";
+  out.push_back({kModelsUnknown, std::move(message)});
+}
+
+}  // namespace
 
 bool is_provider_healthy(const Provider& provider, WallTime now) {
   return provider.problem.empty() && worst_breaker(provider.state->health()).open_until_ms == 0 &&
@@ -74,7 +95,6 @@ void ProviderMetrics::collect(metrics::Samples& out) const {
   }
 }
 
-// An alias of the file can name any guardrail, since no check of a file sees rows.
 void ProviderMetrics::add_warnings(metrics::Warnings& out) const {
   static constexpr metrics::WarningKind kGuardrailMissing{
       "llm_guardrail_missing", metrics::Severity::warning,
@@ -87,6 +107,9 @@ void ProviderMetrics::add_warnings(metrics::Warnings& out) const {
   if (const auto& reports = served->node().call_reports)
     add_call_webhook_warnings(*reports, plane_.now(), out);
   const std::shared_ptr<const Catalog> catalog = served->node().catalogs.current();
+  for (const auto& [name, provider] : *catalog->providers.items)
+    warn_of_unknown_models(*catalog, provider, out);
+  // An alias of the file can name any guardrail, since no check of a file sees rows.
   for (const auto& [name, alias] : *catalog->aliases.items)
     for (const std::string& guardrail : alias.config.guardrails)
       if (catalog->guardrails.find(guardrail) == nullptr)

@@ -48,7 +48,17 @@ ApiError with_unsealing(ApiError error, const Catalog& catalog, const Strings* a
 ApiError not_found_anywhere(const Catalog& catalog, std::string_view model) {
   const Provider* named = catalog.providers.find(model.substr(0, model.find('/')));
   if (named != nullptr && named->problem == kCannotUnseal) return model_not_found(catalog, model);
-  return with_unsealing(model_not_found(catalog, model), catalog);
+  ApiError error = with_unsealing(model_not_found(catalog, model), catalog);
+  // The cause has the provider's address, so it is for operators alone.
+  const auto has_failed = [&catalog](const auto& entry) {
+    const Provider& provider = entry.second;
+    return provider.discovers() && !provider.state->discovered().error.empty() &&
+           models_of(catalog, provider).empty();
+  };
+  if (std::ranges::any_of(*catalog.providers.items, has_failed))
+    error.message +=
+        " A provider that may have it fails to list its models: `kith status` tells an operator why.";
+  return error;
 }
 
 ApiError denied_to_key(const std::string& what) {

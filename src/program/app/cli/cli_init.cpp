@@ -10,6 +10,7 @@
 #include "app/cli/current_version.h"
 #include "app/cli/init/company.h"
 #include "app/cli/init/first_config.h"
+#include "app/cli/init/gateways.h"
 #include "app/cli/init/site.h"
 #include "base/in_words.h"
 #include "base/net.h"
@@ -152,6 +153,9 @@ class FirstSetup {
     if (!started) shell_.out << "The files are written. These steps remain for when Kith runs.\n";
     print_next_steps(options_.starts && started);
     if (!started) return started;
+    if (options_.starts && plan_.has_models)
+      models_setup()->try_providers(shell_,
+                                    load_from_sources(source, shell_.around, nullptr).config.control.socket);
     return options_.first_admin.empty() ? Result<void>() : invite_first_admin(source);
   }
 

@@ -18,6 +18,8 @@ struct ModelsSetup {
   // Gets their API keys, and returns the block `providers`.
   Result<std::string> (*plan_providers)(Interview& interview, FirstSecrets& secrets,
                                         const std::vector<InitModelProvider>& providers);
+  // Has the running node ask the providers for their models, and prints a warning for each that fails.
+  void (*try_providers)(Shell& shell, const std::string& socket);
 };
 // For the generated list of modes alone.
 const ModelsSetup* make_models_setup();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "app/cli/cli_table.h"
 #include "app/cli/init/gateways.h"
 #include "base/in_words.h"
 #include "base/text.h"
@@ -39,6 +40,14 @@ constexpr std::string_view kUnpricedModelsNote =
     "Budgets do not count a model whose price Kith can neither find nor estimate.\n"
     "`kith status` names such a model after its first call; then set its price.\n";
 
+// Where servers of this type have their API, or "".
+std::string_view usual_path_of(std::string_view type) {
+  if (type == "gemini") return "/v1beta";
+  for (const char* one : {"compatible", "openai", "anthropic", "xai", "minimax", "mistral", "ollama", "vllm"})
+    if (type == one) return "/v1";
+  return "";
+}
+
 // The configuration's own check knows the types. No message quotes the value, in case somebody put a key
 // there.
 Result<InitModelProvider> parse_model_provider(const std::string& value) {
@@ -57,6 +66,10 @@ Result<InitModelProvider> parse_model_provider(const std::string& value) {
     return Error(Code::invalid,
                  "expected [NAME=]TYPE[,BASE_URL] without a key, such as anthropic or "
                  "lab=compatible,http://10.0.0.5/v1");
+  // A final slash names the root, for a server that has its API there.
+  if (needs_url &&
+      provider.base_url.find_first_of("/?#", provider.base_url.find("//") + 2) == std::string::npos)
+    provider.base_url += usual_path_of(provider.type);
   return provider;
 }
 
@@ -157,13 +170,27 @@ Result<std::string> plan_model_providers(Interview& interview, FirstSecrets& sec
   return block;
 }
 
+// The node serves the other providers and the apps, so the command still succeeds.
+void try_model_providers(Shell& shell, const std::string& socket) {
+  constexpr Duration kAskTimeout = 30s;  // the node gives up on a provider before that
+  if (!shell.ask_node(socket, "POST", "/v1/runtime/refresh", kAskTimeout)) return;
+  const Result<ControlAnswer> status = shell.ask_node(socket, "GET", "/v1/status", kAskTimeout);
+  if (!status) return;
+  shell.out << std::flush;
+  for (const json::object& warning : objects_in(array_at(status->body, "warning_details")))
+    if (find_string(warning, "code") == "llm_models_unknown")
+      shell.err << "warning: " << printable(find_string(warning, "message"), 1200) << "\n  "
+                << printable(find_string(warning, "remedy"), 1200) << '\n';
+}
+
 }  // namespace
 
 const ModelsSetup* make_models_setup() {
   static const ModelsSetup kSetup{"give developers language models, each within a budget",
                                   {&kModelsFlag, &kBudgetFlag, &kTeamFlag, &kPricesFlag},
                                   plan_models,
-                                  plan_model_providers};
+                                  plan_model_providers,
+                                  try_model_providers};
   return &kSetup;
 }
 
