@@ -1,5 +1,6 @@
 """Guessed prices: where they show, and how a real price corrects reports and budgets."""
 
+import pathlib
 import re
 
 from harness.process import wait_until
@@ -78,6 +79,28 @@ class Guesses(SpendingTest):
         costs = {one["model"]: round(one["total_cost"], 9) for one in self.report("models")}
         self.assertEqual(costs, {"repriced": 0.6, "gpt-93-sol": 0.6})
         self.assertAlmostEqual(self.spent(), 6 * PRICED_CALL)
+
+    def test_the_warning_of_a_guess_has_both_steps_and_a_table_shows_the_guess(self):
+        def columns():
+            settle(*self.nodes)
+            done = self.nodes[0].command("admin", "usage", "get", "teams", f"user_path={self.path}", "-o", "text")
+            return done.stdout.splitlines()[0].split()
+
+        self.call("east/gpt-5")
+        self.assertNotIn("guessed_cost", columns())
+        self.call("east/gpt-94-sol")
+        self.assertEqual(columns()[:3], ["total_cost", "guessed_cost", "team"])
+        details = [one for node in self.nodes for one in control(node, "/status")["warning_details"]]
+        (remedy,) = [one["remedy"] for one in details if "east/gpt-94-sol" in one["message"]]
+        self.assertRegex(remedy, "model-pricing put .* usage recalculate .*only_guessed:=true")
+
+    def test_the_help_and_the_guide_say_how_to_keep_the_calls_before_a_change_of_price(self):
+        self.assertRegex(self.nodes[0].command("admin", "usage", "--help").stdout, r"recalculate .*\[start_date=")
+        guide = (pathlib.Path(__file__).parents[2] / "docs/guides/llm-limits.md").read_text()
+        commands = re.findall(r"(?m)^kith (admin usage recalculate .*)", guide)
+        self.assertEqual(len(commands), 2)
+        for command in commands:
+            self.assertRegex(command, "only_guessed:=true|start_date=")
 
     def test_a_price_shows_the_rates_that_it_leaves_to_kith(self):
         path = "/model-pricing/east/gpt-5.4-nano-later"

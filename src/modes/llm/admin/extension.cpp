@@ -177,7 +177,8 @@ Result<void> attach(RouteTable& table, ControlPlane& plane) {
 const admin::Extension& admin_extension() {
   static constexpr admin::Action kActions[] = {
       {"usage", "recalculate", "/v1/usage/recalculate-pricing",
-       "confirmation=recalculate [selector=MODEL] [only_guessed:=true] [correct_budgets:=true]"},
+       "confirmation=recalculate [selector=MODEL] [start_date=YYYY-MM-DD] [only_guessed:=true] "
+       "[correct_budgets:=true]"},
       {"models", "refresh", "/v1/runtime/refresh"}};
   static const admin::Extension extension{
       .kinds = row_kinds(),

@@ -488,7 +488,7 @@ paths:
   /usage/recalculate-pricing:
     post:
       operationId: recalculatePricing
-      summary: Applies the current prices to recorded usage. Budgets change only with `correct_budgets`.
+      summary: Applies the current prices to all calls of the last 30 days. To keep calls whose price was right, give `start_date` after a change of price, or `only_guessed` after a guess. Budgets change only with `correct_budgets`.
       x-role: operator
       requestBody:
         required: true
@@ -1587,7 +1587,7 @@ components:
         selector: {type: string, maxLength: 512, description: "`provider/model`, `provider/` or `model`."}
         user_path: {type: string, format: user-path}
         days: {type: integer, minimum: 1, maximum: 3660, default: 30}
-        start_date: {type: string}
+        start_date: {type: string, description: "The first day in UTC, such as the day on which a price changed."}
         end_date: {type: string}
     Recalculated:
       type: object

@@ -18,7 +18,8 @@ constexpr metrics::WarningKind kGuessedPrices{
     "For daily prices, set llm.prices.url to "
     "https://raw.githubusercontent.com/pydantic/genai-prices/main/prices/new_data/v2/data.json and reload. "
     "Or run kith admin model-pricing put PROVIDER/MODEL input_per_mtok:=DOLLARS "
-    "cached_input_per_mtok:=DOLLARS output_per_mtok:=DOLLARS."};
+    "cached_input_per_mtok:=DOLLARS output_per_mtok:=DOLLARS. After either, correct the past calls with kith "
+    "admin usage recalculate confirmation=recalculate only_guessed:=true correct_budgets:=true."};
 constexpr metrics::WarningKind kUncorrectedGuesses{
     "llm_guesses_uncorrected", metrics::Severity::warning,
     "Run kith admin usage recalculate confirmation=recalculate only_guessed:=true correct_budgets:=true."};

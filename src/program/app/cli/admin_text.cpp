@@ -58,6 +58,11 @@ struct TextColumn {
   int rank() const {
     if (name == "id" || name == "name") return name == "id" ? 0 : 1;
     if (name == "amount" || name == "spent" || name == "cost" || name == "total_cost") return 2;
+    // A total must not hide that it holds guesses.
+    const auto is_zero = [](const std::string& cell) {
+      return cell.find_first_not_of("0.") == std::string::npos;
+    };
+    if (name == "guessed_cost" && !std::ranges::all_of(cells, is_zero)) return 2;
     return name == "created_at" || name == "updated_at" ? 4 : 3;
   }
 };
