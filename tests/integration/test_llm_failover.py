@@ -3,11 +3,13 @@
 import gzip
 import http.client
 import json
+import subprocess
 
 from harness.admin import MASTER_KEY, Reply
 from harness.model_gateway import PATHS, simple_request
 from harness.model_provider import TEXT, Answer
 from harness.process import wait_until
+from harness.testing import program
 from llm_nodes import GatewayTest, chat_body, events_of, streamed_text
 
 OVERLOADED = {"type": "error", "error": {"type": "overloaded_error", "message": "Overloaded"}}
@@ -207,3 +209,68 @@ class Heartbeats(FailoverTest):
     def test_a_whole_response_gets_none(self):
         self.east.queue(Answer(delay=0.2))
         self.assertEqual(self.chat("east/m").json()["choices"][0]["message"]["content"], TEXT)
+
+
+class Wildcards(GatewayTest):
+    names = "a"
+
+    @classmethod
+    def config(cls):
+        config = super().config() | {"compatibility": "0.5"}
+        config["providers"] |= {name: cls.east.config("openai") for name in ("other", "private")}
+        rules = {"*": ["west/any"], "east/*": ["west/of-east"], "east/own": ["west/of-own"]}
+        rules |= {"east/alone": [], "private/*": [], "both/*": ["west/of-pool"]}
+        fallback = {"rules": rules, "onOverflow": {"*": ["west/long"]}}
+        return config | {"llm": {"fallback": fallback, "pools": {"both": {"members": ["east"]}}}}
+
+    def setUp(self):
+        super().setUp()
+        self.east.default = lambda _seen: Answer(status=500)
+
+    def validate(self, level, key):
+        config = self.config() | {"compatibility": level, "llm": {"fallback": {"rules": {key: ["west/m"]}}}}
+        file = self.run_.path("checked.yaml", json.dumps(config))
+        done = subprocess.run([program(), "validate", "-c", file], capture_output=True, text=True, env={}, check=True)
+        return done.stdout + done.stderr
+
+    def test_the_narrowest_rule_applies(self):
+        for asked, served in (
+            ("east/own", "of-own"),
+            ("east/m", "of-east"),
+            ("gpt-5", "of-east"),
+            ("both/m", "of-pool"),
+            ("other/m", "any"),
+        ):
+            self.assert_served(self.chat(asked), "west", served)
+        for asked in ("east/alone", "private/m"):
+            self.assert_refused(self.chat(asked), 500)
+        self.assertEqual(len(self.west.requests), 5)
+
+    def test_the_model_that_failed_is_not_its_own_fallback(self):
+        too_long = error(400, code="context_length_exceeded", message="too long")
+        for asked, answer in (("west/any", Answer(status=500)), ("west/long", too_long)):
+            self.west.reset()
+            self.west.queue(answer)
+            self.assert_refused(self.chat(asked), answer.status)
+            self.assertEqual(len(self.west.requests), 1)
+        self.west.queue(too_long)
+        self.assert_served(self.chat("west/short"), "west", "long")
+
+    def test_a_key_that_cannot_apply_draws_a_warning(self):
+        self.assertIn("has no effect below", self.validate("0.4", "east/*"))
+        self.assertIn("the only patterns", self.validate("0.5", "gpt-*"))
+        self.assertIn("write east/*", self.validate("0.5", "east"))
+        for key in ("*", "east/*"):
+            self.assertNotIn("llm.fallback", self.validate("0.5", key))
+
+
+class WildcardsBelowTheirLevel(GatewayTest):
+    names = "a"
+
+    @classmethod
+    def config(cls):
+        return super().config() | {"compatibility": "0.4", "llm": {"fallback": {"rules": {"*": ["west/any"]}}}}
+
+    def test_they_send_no_call_elsewhere(self):
+        self.east.queue(Answer(status=500))
+        self.assert_refused(self.chat("east/m"), 500)

@@ -252,7 +252,8 @@ Keys<LlmConfig> model_keys() {
           {key("mode", &L::fallback_mode, modes,
                "manual follows the rules. auto adds up to five models of the same family."),
            key("rules", &L::fallback_rules, config::map_of(model_names(), "a map of models"),
-               "For a model or provider/model, the models to try next, in order."),
+               "For a model, provider/model, provider/* or *, the models to try next, in order. Only the "
+               "narrowest rule applies, even if it is empty."),
            key("onOverflow", &L::overflow_rules, config::map_of(model_names(), "a map of models"),
                "Likewise, for a prompt that is too long for the model."),
            key("onContentFilter", &L::content_filter_rules, config::map_of(model_names(), "a map of models"),
@@ -440,11 +441,28 @@ void check_alias_guardrails(const gateway::Checks& checks, const LlmConfig& llm)
                             "server.master_key (KITH_MASTER_KEY)");
 }
 
+// A rule that never applies would show only in an outage.
+void check_fallback_key(config::Reader& reader, const LlmConfig& llm, const std::string& path,
+                        const std::string& name) {
+  const size_t star = name.find('*');
+  if (star == std::string::npos) {
+    if ((llm.providers.contains(name) || llm.pools.contains(name)) && !llm.aliases.contains(name))
+      reader.warn_at(path, "is taken as a model's name; for all models of " + name + " write " + name + "/*");
+  } else if (name != "*" && !(star == name.size() - 1 && name.find('/') == star - 1)) {
+    reader.warn_at(path, "has no effect: the only patterns here are * and PROVIDER/*");
+  } else {
+    reader.note_change(config::change_by(llm_rule("fallback_wildcards"), path));
+    if (!config::holds(llm_rule("fallback_wildcards"), llm.compatibility))
+      reader.warn_at(path, "has no effect below the compatibility level 0.5");
+  }
+}
+
 void check_fallbacks(config::Reader& reader, const LlmConfig& llm, const std::string& prefix,
                      const std::map<std::string, Strings>& rules) {
   for (const auto& [name, models] : rules) {
     const std::string path = prefix + name;
     check_place_of(reader, llm, path, name);
+    check_fallback_key(reader, llm, path, name);
     for (size_t i = 0; i < models.size(); ++i) check_place_of(reader, llm, config::item(path, i), models[i]);
   }
 }

@@ -117,6 +117,10 @@ inline constexpr kith::config::LevelRule kLlmRules[] = {
      "with active_passive, a standby region keeps a tenth of every strict limit if the active node's region "
      "has most of the nodes, and has only that after the loss of that whole region",
      "set llm.limits.standbyShare to 50 for equal shares"},
+    {"fallback_wildcards", Release::v0_5, RuleScope::from_its_level,
+     "in the rules of llm.fallback, the keys * and PROVIDER/* apply to the models that have no rule of their "
+     "own",
+     "remove these keys, or give an empty list to a model that is to have no fallback"},
     {"refusal_after_timeouts", Release::v0_5, RuleScope::every_level,
      "a circuit breaker that timeouts or other slow failures have opened refuses a request with 503 at once",
      "set resilience.circuit_breaker.fail_fast to false to make the model the last resort instead"},

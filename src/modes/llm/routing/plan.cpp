@@ -264,11 +264,20 @@ uint64_t Plan::limit_for(const Candidate& candidate, uint64_t limit) const {
 const Strings* find_fallbacks(const std::map<std::string, Strings>& rules, std::string_view model,
                               const Candidate& first) {
   if (rules.empty()) return nullptr;
+  bool is_exempt = false;  // from the wildcards, by an empty rule
   for (const std::string& name :
-       {std::string(model), qualified(first.provider->name, first.model), first.model})
-    if (const auto rule = rules.find(name); rule != rules.end() && !rule->second.empty())
-      return &rule->second;
-  return nullptr;
+       {std::string(model), qualified(first.provider->name, first.model), first.model}) {
+    const auto rule = rules.find(name);
+    if (rule == rules.end()) continue;
+    if (!rule->second.empty()) return &rule->second;
+    is_exempt = true;
+  }
+  if (is_exempt || !config::holds(llm_rule("fallback_wildcards"), first.provider->compatibility))
+    return nullptr;
+  auto rule = first.pool.empty() ? rules.end() : rules.find(qualified(first.pool, "*"));
+  if (rule == rules.end()) rule = rules.find(qualified(first.provider->name, "*"));
+  if (rule == rules.end()) rule = rules.find("*");
+  return rule == rules.end() || rule->second.empty() ? nullptr : &rule->second;
 }
 
 std::optional<ApiError> Planner::make(const Wish& wish, Plan& plan) const {

@@ -594,6 +594,12 @@ runtime::Task<void> Inference::try_models_for_refused_prompt(std::string_view re
     if ((is_paid && !is_filtered) || ctx_.hangup.has_happened()) break;
     Plan& plan = later_plans_.emplace_front();
     if (!plan_fallback_model(model, plan)) continue;
+    // The rule of a wildcard also applies to the models that it names, and a filtered answer is paid for.
+    if (config::holds(llm_rule("fallback_wildcards"), config.compatibility))
+      std::erase_if(plan.candidates, [&first = plan_.candidates.front()](const Candidate& one) {
+        return one.provider == first.provider && one.model == first.model && one.alias == first.alias;
+      });
+    if (plan.candidates.empty()) continue;
     plan.max_tokens = plan_.max_tokens;
     plan.workflow = plan_.workflow;
     for (Candidate& candidate : plan.candidates) candidate.is_fallback = true;
