@@ -2,9 +2,10 @@
 
 import json
 
-from acting_scene import ActingTest
-from harness.admin import quoted
+from acting_scene import MINI, ActingTest
+from harness.admin import Api, quoted
 from harness.cluster import local_users
+from harness.process import wait_until
 from test_access_table import policy
 
 
@@ -43,6 +44,43 @@ class ByName(ActingTest):
         self.assertEqual([one["user"] for one in self.admin("personal-budgets", "get", person.name)], [exact])
         for action in ("reset", "delete"):
             self.assertEqual(self.admin("personal-budgets", action, person.name)["user"], exact)
+
+    def test_lists_show_people_by_address_and_those_near_their_budget_first(self):
+        light, heavy = self.person("web"), self.person("web")
+        address = f"{heavy.name}@example.test"
+        self.node.command("users", "edit", heavy.name, "--email", address)
+        self.admin("personal-budgets", "put", address, "amount:=0.5")
+        self.admin("model-pricing", "put", MINI, "input_per_mtok:=0", "output_per_mtok:=10000")
+        self.addCleanup(self.admin, "model-pricing", "delete", MINI)
+        made = heavy.request(
+            "POST", f"{self.node.origin}/.kith/account/api/keys", '{"name": "laptop"}', {"X-Requested-With": "test"}
+        )
+        for credential in (light.token, light.token, json.loads(made.text)["value"]):
+            self.assertEqual(self.ask(credential, max_tokens=20).status, 200)
+
+        def people(*words):
+            return [one.get("person") for one in self.admin(*words)]
+
+        wait_until(lambda: {address, light.name} <= set(people("usage", "get", "user-paths")), 30, "the usage")
+        first, second, *_ = self.admin("personal-spending", "list")
+        self.assertEqual(
+            [
+                (one["person"], one["user"], one["amount"], one["spent"], one["spent_percent"])
+                for one in (first, second)
+            ],
+            [(address, self.exact(heavy.name), 0.5, 0.2, 40), (light.name, self.exact(light.name), 5, 0.4, 8)],
+        )
+        for words in ("usage get auth-keys", "personal-budgets list", f"personal-keys list search={address}"):
+            self.assertIn(address, people(*words.split()), words)
+        self.assertRegex(self.node.command("admin", "usage", "get", "user-paths", "-o", "text"), rf"(?m)^{address} ")
+
+        team = heavy.path.rsplit("/", 2)[0]
+        self.node.api.call("PUT", f"/teams/{quoted(team)}", {"allowed_models": ["*"]})
+        self.addCleanup(self.node.api.call, "DELETE", f"/teams/{quoted(team)}")
+        token = self.node.api.call("POST", "/tokens", {"name": "lead", "role": "operator", "team": team})["value"]
+        lead = Api(self.node.api.port, token)
+        self.assertEqual({one["person"] for one in lead.get("/usage/user-paths")}, {None})
+        self.assertEqual(lead.send("GET", "/personal-spending").status, 403)
 
     def test_an_invited_user_is_found_by_address_and_a_shared_name_is_refused(self):
         self.node.command("users", "invite", "ann", "--email", "desk@example.test")

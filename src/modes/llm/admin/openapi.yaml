@@ -681,6 +681,17 @@ paths:
           headers: {X-Total-Count: {$ref: "#/components/headers/Total"}}
           content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/PersonalKey"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /personal-spending:
+    get:
+      operationId: listPersonalSpending
+      summary: The budget of each user with recorded usage in the last month, those who have spent the largest share first.
+      x-role: viewer
+      responses:
+        "200":
+          description: OK
+          headers: {X-Missing-Nodes: {$ref: "#/components/headers/MissingNodes"}, X-Truncated: {$ref: "#/components/headers/Truncated"}}
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/PersonalShare"}}}}
+        default: {$ref: "#/components/responses/Error"}
   /personal-spending/{id}:
     get:
       operationId: getPersonalSpending
@@ -1564,6 +1575,7 @@ components:
         tag: {type: string}
         auth_key_id: {type: string}
         name: {type: [string, "null"]}
+        person: {type: [string, "null"], description: "The address, or else the name, of the user whose own path or key it is. Null for a role in a team."}
         requests: {type: integer}
         input_tokens: {type: integer}
         output_tokens: {type: integer}
@@ -1700,6 +1712,7 @@ components:
     PersonalKey:
       type: object
       properties:
+        person: {type: [string, "null"], readOnly: true, description: "The user's address, or else their name."}
         id: {type: string}
         user: {type: string, description: "CONNECTOR:SUBJECT."}
         name: {type: string}
@@ -1715,11 +1728,21 @@ components:
         spent: {type: number, description: In dollars.}
         period_end: {type: string}
         amount: {type: number, description: Only where the person has an amount of their own.}
+    PersonalShare:
+      type: object
+      properties:
+        user: {type: string, description: "As CONNECTOR:SUBJECT."}
+        person: {type: [string, "null"], readOnly: true, description: "The user's address, or else their name."}
+        amount: {type: number, description: In dollars.}
+        spent: {type: number}
+        spent_percent: {type: integer}
+        period_end: {type: string}
     PersonalAmount:
       type: object
       required: [amount]
       properties:
         user: {type: string, readOnly: true}
+        person: {type: [string, "null"], readOnly: true, description: "The user's address, or else their name."}
         amount: {type: number, minimum: 0, description: "In dollars, for each period of the person's terms."}
         expires_at: {type: string, format: date-time, description: From then on the amount of the terms holds again.}
         warnings: {type: array, readOnly: true, description: In the response to a write., items: {type: string}}

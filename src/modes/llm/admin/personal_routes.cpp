@@ -8,6 +8,7 @@
 #include "base/utf8.h"
 #include "gateway/config.h"
 #include "gateway/user_apps.h"
+#include "http/message.h"
 #include "identity/config.h"
 #include "modes/llm/admin/budget_gate.h"
 #include "modes/llm/admin/personal_routes.h"
@@ -16,6 +17,7 @@
 #include "modes/llm/personal/person.h"
 #include "modes/llm/prices/price.h"
 #include "modes/llm/rows/refunds.h"
+#include "modes/llm/rows/user_path.h"
 #include "modes/llm/usage/limit_status.h"
 #include "modes/llm/usage/totals.h"
 #include "state/stores.h"
@@ -26,6 +28,8 @@ namespace {
 constexpr int64_t kPersonalKeyPage = 200, kMaxPersonalKeyPage = 2000;
 constexpr size_t kMaxPersonNameBytes = 1024;  // a longer one fits no user path
 constexpr size_t kMaxNamesakesNamed = 10;     // so that the refusal stays readable
+constexpr int64_t kDaysOfLongestPeriod = 32;  // a month in any time zone
+constexpr size_t kPeopleAtOnce = 200;         // then the control loop does its other work
 
 using PersonalHandler = runtime::Task<ControlReply> (*)(Metering&, ControlRequest);
 
@@ -54,12 +58,15 @@ runtime::Task<ControlReply> list_personal_keys(Metering& meter, ControlRequest r
     const bool is_on_page = total >= offset && total < offset + limit;
     // A holder has all claims of a person, so only those are unpacked that are needed.
     const std::string user = is_on_page || !search.empty() ? user_of_owner(all, key.owner()) : "";
-    const std::string words = row->id + "\n" + user + "\n" + std::string(find_string(key.fields, "name"));
+    json::value person = person_label(meter.plane(), request.caller, user);
+    std::string words = row->id + "\n" + user + "\n" + std::string(find_string(key.fields, "name"));
+    if (person.is_string()) words.append("\n").append(person.get_string());
     if (!icontains(words, search)) continue;
     ++total;
     if (!is_on_page) continue;
     json::object view = key.view(kMaxKeyLifetime);
     view["user"] = user;
+    view["person"] = std::move(person);
     items.emplace_back(std::move(view));
   }
   ControlReply reply = list_reply(items);
@@ -215,6 +222,56 @@ runtime::Task<ControlReply> show_personal_spending(Metering& meter, ControlReque
   co_return reply;
 }
 
+// Counts are stored by a hash of the name, so the recorded usage has to tell who may have one.
+runtime::Task<ControlReply> list_personal_spending(Metering& meter, ControlRequest request) {
+  ControlPlane& plane = meter.plane();
+  request.query.clear();
+  json::object query;
+  (void)read_usage_query(request, plane.now(), kDaysOfLongestPeriod, query);  // it has nothing to refuse
+  runtime::Task<UsageTotals> summing = sum_usage(plane, std::move(query), Strings(1, "user_path"));
+  const UsageTotals totals = co_await std::move(summing);
+  std::map<std::string, Budget> budgets;  // by user, who has several paths after a change of team
+  size_t seen = 0;
+  for (const auto& group : totals.groups) {
+    if (++seen % kPeopleAtOnce == 0) {
+      auto pausing = runtime::sleep(plane.ports().loop, 1ms);
+      (void)co_await std::move(pausing);
+    }
+    const std::string user = user_of_path(plane, group.first.front());
+    const auto recorded = recorded_user(plane, user);
+    const std::optional<Person> person = recorded ? find_person(plane, recorded->identity) : std::nullopt;
+    if (person && person->caller.budget) budgets.emplace(user, *person->caller.budget);
+  }
+  const auto anchors = ResetAnchors::of(plane.store());
+  std::vector<metering::Window> windows;
+  windows.reserve(budgets.size());
+  for (const auto& entry : budgets) windows.push_back(entry.second.window_at(plane.now(), anchors));
+  runtime::Task<void> refreshing = meter.quotas().refresh(windows);
+  co_await std::move(refreshing);
+
+  Refunds refunds(plane.store());
+  std::multimap<double, json::object, std::greater<>> by_share;
+  auto window = windows.begin();
+  for (const auto& [user, budget] : budgets) {
+    const metering::Amount spent = refunds.of(*window).spent_of(meter.quotas().table().totals(*window).used);
+    const double share = budget.amount == 0 ? 1 : to_dollars(spent) / to_dollars(budget.amount);
+    json::object item;
+    item["user"] = user;
+    item["person"] = person_label(plane, request.caller, user);
+    item["amount"] = to_dollars(budget.amount);
+    item["spent"] = to_dollars(spent);
+    item["spent_percent"] = static_cast<int64_t>(std::min(share * 100, 1e15));
+    item["period_end"] = format_rfc3339(from_unix_ms(window++->ends_ms));
+    by_share.emplace(share, std::move(item));
+  }
+  json::array items;
+  for (auto& entry : by_share) items.emplace_back(std::move(entry.second));
+  ControlReply reply = list_reply(items);
+  add_missing_header(reply, totals.missing_nodes);
+  if (totals.is_truncated) reply.headers.emplace_back("X-Truncated", "true");
+  co_return reply;
+}
+
 // Else a misspelt name would seem to have spent nothing, or to have been reset.
 ControlReply nothing_counted_for(const ControlPlane& plane, const std::string& user) {
   const char* why = recorded_user(plane, user)
@@ -245,7 +302,7 @@ runtime::Task<ControlReply> reset_personal_budgets(Metering& meter, ControlReque
   co_return co_await std::move(writing);
 }
 
-runtime::Task<ControlReply> list_own_amounts(Metering& meter, ControlRequest /*request*/) {
+runtime::Task<ControlReply> list_own_amounts(Metering& meter, ControlRequest request) {
   const ControlPlane& plane = meter.plane();
   std::map<std::string, json::object> by_user;
   for (const rows::RowPtr& row : plane.store().list(kPersonalKeyKind)) {
@@ -254,7 +311,10 @@ runtime::Task<ControlReply> list_own_amounts(Metering& meter, ControlRequest /*r
       by_user[std::string(find_string(*own, "user"))] = *own;
   }
   json::array items;
-  for (auto& entry : by_user) items.emplace_back(std::move(entry.second));
+  for (auto& [user, own] : by_user) {
+    own["person"] = person_label(plane, request.caller, user);
+    items.emplace_back(std::move(own));
+  }
   return reply_now(list_reply(items));
 }
 
@@ -336,6 +396,33 @@ json::value personal_key_name(const state::Rows& all, std::string_view id) {
                       user_of_owner(all, key.owner()));
 }
 
+std::string user_of_personal_key(const state::Rows& all, std::string_view id) {
+  const rows::RowPtr row = all.find(kPersonalKeyKind, id);
+  return row && PersonalKey::is_id(id) ? user_of_owner(all, PersonalKey(row).owner()) : "";
+}
+
+// person_of() ends the path in the connector and the subject.
+std::string user_of_path(const ControlPlane& plane, std::string_view user_path) {
+  const std::string_view parent = parent_path(user_path);
+  const Result<std::string> subject = http::decode_component(user_path.substr(user_path.rfind('/') + 1));
+  if (parent == "/" || !subject || plane.users() == nullptr) return "";
+  const std::string connector(parent.substr(parent.rfind('/') + 1));
+  if (plane.users()->maker(connector, *subject)) return connector + ":" + *subject;
+  // With failover, the record is of the connector that logged the person in.
+  return user_of_owner(plane.store(), owner_name(connector, *subject));
+}
+
+json::value person_label(const ControlPlane& plane, const admin::Caller& caller, std::string_view user) {
+  const auto recorded =
+      caller.team.empty() && plane.users() != nullptr ? recorded_user(plane, user) : std::nullopt;
+  if (!recorded) return nullptr;
+  for (const char* name : {"email", "username"})
+    if (const auto claim = recorded->identity.claims.find(name);
+        claim != recorded->identity.claims.end() && !claim->second.values.empty())
+      return json::string(claim->second.values.front());
+  return nullptr;
+}
+
 runtime::Task<json::object> describe_spending(Metering& meter, const Caller& caller) {
   json::object shown;
   shown["user_path"] = caller.user_path;
@@ -377,6 +464,7 @@ void serve_personal(RouteTable& table, Metering& meter) {
   on("GET /v1/personal-keys", list_personal_keys);
   on("DELETE /v1/personal-keys/{id}", delete_personal_key, {.audits_itself = true});
   on("GET /v1/personal-budgets", list_own_amounts);
+  on("GET /v1/personal-spending", list_personal_spending);
   on_person("GET /v1/personal-spending/{id}", show_personal_spending);
   on_person("PUT /v1/personal-budgets/{id}", set_own_amount,
             {.max_body_bytes = 1 << 10, .audits_itself = true});

@@ -9,6 +9,13 @@ namespace kith::modes::llm {
 // Such as "laptop of corp:ann". Null when there is no such key.
 json::value personal_key_name(const state::Rows& all, std::string_view id);
 
+// The CONNECTOR:SUBJECT of whoever holds a personal key, or has this as their own user path. Otherwise "".
+std::string user_of_personal_key(const state::Rows& all, std::string_view id);
+std::string user_of_path(const ControlPlane& plane, std::string_view user_path);
+// The address, or else the name, of that user. Null without a record, and for a caller who may not list
+// users.
+json::value person_label(const ControlPlane& plane, const admin::Caller& caller, std::string_view user);
+
 // A person's path, budgets and usage. On the control loop; the arguments outlive the task.
 runtime::Task<json::object> describe_spending(Metering& meter, const Caller& caller);
 

@@ -113,12 +113,19 @@ runtime::Task<ControlReply> usage_by(Metering& metering, ControlRequest request,
     if (fields.front() == "model" && values.front().empty()) continue;  // refused before a model was chosen
     json::object item;
     for (size_t i = 0; i < fields.size(); ++i) item[fields[i]] = values[i];
+    const auto add_person = [&](const std::string& user) {
+      item["person"] = person_label(metering.plane(), request.caller, user);
+    };
     if (fields.front() == "auth_key_id") {
       const rows::RowPtr key = metering.plane().store().find(kAuthKeyKind, values.front());
       item["name"] =
           key && reaches_key(request.caller, *key) ? state::fields_of(*key)["name"] : json::value();
-      if (!key) item["personal_key"] = personal_key_name(metering.plane().store(), values.front());
+      if (!key) {
+        item["personal_key"] = personal_key_name(metering.plane().store(), values.front());
+        add_person(user_of_personal_key(metering.plane().store(), values.front()));
+      }
     }
+    if (fields.front() == "user_path") add_person(user_of_path(metering.plane(), values.front()));
     sums.describe(item);
     sorted.emplace(std::pair(sums[Sum::input_cost] + sums[Sum::output_cost], sums[Sum::metered]),
                    std::move(item));

@@ -56,7 +56,7 @@ struct TextColumn {
 
   // What names a row comes first, then money, and the times of its writes last.
   int rank() const {
-    if (name == "id" || name == "name") return name == "id" ? 0 : 1;
+    if (name == "id" || name == "name" || name == "person") return name == "id" ? 0 : 1;
     if (name == "amount" || name == "spent" || name == "cost" || name == "total_cost") return 2;
     // A total must not hide that it holds guesses.
     const auto is_zero = [](const std::string& cell) {
