@@ -37,7 +37,7 @@ GROUPS = {
     "brief": ["brief-leads"],
 }
 RANKS = ["none", "viewer", "operator", "admin"]
-USAGE = "summary daily models user-paths teams auth-keys end-users tags log log/export".split()
+USAGE = "summary daily models providers user-paths teams auth-keys end-users tags log log/export".split()
 # Whoever opens another operation to teams adds it here, which puts it through the search for leaks.
 FOR_TEAMS = {
     *(f"GET /usage/{name}" for name in USAGE),

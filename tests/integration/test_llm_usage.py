@@ -84,6 +84,7 @@ class Cluster(UsageTest):
             self.assertEqual(costs("/usage/end-users" + scope, "end_user"), {"ann": 0.04, 'b"ö b': 0.02})
             self.assertEqual(costs("/usage/tags" + scope, "tag"), {"of-key": 0.08, "red": 0.04, "blue": 0.02})
         self.assertEqual(costs("/usage/models?tag=red", "model"), {"gpt-4o-mini": 0.04})
+        self.assertEqual(costs("/usage/providers?user_path=/labelled", "provider_name"), {"east": 0.08})
         self.assertEqual(costs("/usage/end-users?tag=blue", "end_user"), {"ann": 0.02})
         self.assertEqual(self.admin.get("/usage/summary?end_user=ann")["total_requests"], 2)
         (entry,) = self.admin.get("/usage/log?end_user=ann&tag=blue")["entries"]

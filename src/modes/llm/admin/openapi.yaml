@@ -300,6 +300,30 @@ paths:
           headers: {X-Missing-Nodes: {$ref: "#/components/headers/MissingNodes"}, X-Truncated: {$ref: "#/components/headers/Truncated"}}
           content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/UsageGroup"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /usage/providers:
+    get:
+      operationId: getUsageByProvider
+      summary: The same for each provider, dearest first. `provider_name` is its name, and `provider` its type.
+      x-role: viewer
+      x-teams: true
+      parameters:
+        - $ref: "#/components/parameters/Days"
+        - $ref: "#/components/parameters/StartDate"
+        - $ref: "#/components/parameters/EndDate"
+        - $ref: "#/components/parameters/UserPath"
+        - $ref: "#/components/parameters/AuthKeyId"
+        - $ref: "#/components/parameters/TenantId"
+        - $ref: "#/components/parameters/ProviderFilter"
+        - $ref: "#/components/parameters/ModelFilter"
+        - $ref: "#/components/parameters/EndUser"
+        - $ref: "#/components/parameters/Tag"
+        - $ref: "#/components/parameters/CacheMode"
+      responses:
+        "200":
+          description: OK
+          headers: {X-Missing-Nodes: {$ref: "#/components/headers/MissingNodes"}, X-Truncated: {$ref: "#/components/headers/Truncated"}}
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/UsageGroup"}}}}
+        default: {$ref: "#/components/responses/Error"}
   /usage/user-paths:
     get:
       operationId: getUsageByUserPath

@@ -1,4 +1,5 @@
-// Usage as sums: overall, by time, model, path, team, key, end user and tag, of the cache, and of one key.
+// Usage as sums: overall, by time, model, provider, path, team, key, end user and tag, of the cache, and of
+// one key.
 
 #include "base/text.h"
 #include "modes/llm/admin/personal_routes.h"
@@ -110,7 +111,8 @@ runtime::Task<ControlReply> usage_by(Metering& metering, ControlRequest request,
   if (is_by_team) merge_by_team(metering.plane().store(), depth, totals);
   std::multimap<std::pair<double, double>, json::object, std::greater<>> sorted;
   for (const auto& [values, sums] : totals.groups) {
-    if (fields.front() == "model" && values.front().empty()) continue;  // refused before a model was chosen
+    // Such calls were refused before a model was chosen.
+    if ((fields.front() == "model" || fields.front() == "provider_name") && values.front().empty()) continue;
     json::object item;
     for (size_t i = 0; i < fields.size(); ++i) item[fields[i]] = values[i];
     const auto add_person = [&](const std::string& user) {
@@ -327,6 +329,7 @@ void serve_usage(RouteTable& table, Metering& metering) {
   table.on("GET /v1/usage/daily", action(usage_over_time));
   grouped("GET /v1/usage/models", {"model", "provider_name", "provider_type"},
           {"model", "provider_name", "provider"});
+  grouped("GET /v1/usage/providers", {"provider_name", "provider_type"}, {"provider_name", "provider"});
   grouped("GET /v1/usage/user-paths", Columns(1, "user_path"), Columns(1, "user_path"));
   grouped("GET /v1/usage/teams", Columns(1, "user_path"), Columns(1, "team"));
   grouped("GET /v1/usage/auth-keys", Columns(1, "key_id"), Columns(1, "auth_key_id"));
