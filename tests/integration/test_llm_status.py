@@ -50,6 +50,22 @@ class Status(GatewayTest):
         wait_until(lambda: f"provider {name} is known" in self.warnings(self.nodes[0]), 30, "a warning", 0.2)
         self.assertIn("/nowhere/models fails: status 404 (the base_url", self.warnings(self.nodes[0]))
 
+    def test_a_fallback_that_a_budget_skips_needs_attention_until_it_has_a_price(self):
+        node, key = self.nodes[0], self.key(user_path="/skips")
+        self.put("budgets", "/skips/315000000", {"amount": 100})
+        self.put("aliases", "safe", {"target_model": "east/gpt-4o-mini", "fallbacks": ["west/homegrown"]})
+        self.east.queue(Answer(status=500))
+        self.assert_refused(self.chat("safe", key=key, node=node), 500)
+        self.assertIn("cannot fall back to west/homegrown, for lack of a price", self.warnings(node))
+        self.put("model-pricing", "west/homegrown", {"input_per_mtok": 0, "output_per_mtok": 0})
+        self.assertNotIn("west/homegrown", self.warnings(node))
+
+        self.put("budgets", "/skips/name:spent/315000000", {"amount": 1e-9, "fallback_model": "west/handmade"})
+        self.assert_refused(self.chat("east/gpt-4o-mini", key=key, node=node), 429)
+        self.assertIn("cannot fall back to west/handmade", self.warnings(node))
+        self.assert_refused(self.chat("west/made-up", key=key, node=node), 403, "model_has_no_price")
+        self.assertNotIn("made-up", self.warnings(node))
+
     def test_a_budget_without_thresholds_has_metrics_too(self):
         self.put("model-pricing", "east/gpt-5", {"input_per_mtok": 0, "output_per_mtok": 50_000})
         budget = self.put("budgets", "/watched/315000000", {"amount": 4})

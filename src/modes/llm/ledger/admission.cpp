@@ -66,6 +66,12 @@ std::string whose_amount(const Budget& budget) {
                                  : ". That is the amount of the end user " + printable(budget.end_user);
 }
 
+// The client hears of the model that it asked for, so only the status can name a fallback without a price.
+void watch_fallback(Metering* meter, const Model& model, const Refusal& refusal, WallTime now) {
+  if (meter != nullptr && !model.id.empty() && refusal.error.code == "model_has_no_price")
+    meter->watch_skipped_fallback(model.provider_name, model.id, now);
+}
+
 }  // namespace
 
 const Budget* Ledger::Parts::budget_of(const Call& call, const metering::Share& share) {
@@ -370,6 +376,8 @@ runtime::Task<std::optional<Refusal>> Ledger::admit(const Call& call, const Dema
   if (demand.fixed_price > 0)
     reservation.fixed_price = std::max<metering::Amount>(to_amount(demand.fixed_price), 1);
   if (has_limits && has_tokens) refusal = parts.price(*model, demand.can_be_closed, reservation);
+  if (refusal && !call.spent_budgets.empty())
+    watch_fallback(parts.meter, *model, *refusal, parts.loop.wall_now());
   if (has_limits && !refusal) refusal = co_await parts.take(model, ticket, ticket.hold);
   if (!refusal && ticket.hold.is_open() && !parts.watch_lease(ticket)) {
     ticket.hold.settle(0, 0);
@@ -411,6 +419,7 @@ runtime::Task<std::optional<Refusal>> Ledger::reserve_for(Model model, bool can_
   if (ticket.known_input) reservation.estimate.start_from(ticket.input_known_for(model));
   metering::Hold money;
   std::optional<Refusal> refusal = parts.price(model, can_be_closed, reservation);
+  if (refusal) watch_fallback(parts.meter, model, *refusal, parts.loop.wall_now());
   if (!refusal) refusal = co_await parts.take(&model, ticket, money);
   if (!refusal) ticket.hold.replace_money(std::move(money));
   if (!refusal && !parts.watch_lease(ticket))

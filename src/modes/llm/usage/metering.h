@@ -38,6 +38,9 @@ class Metering final : public part::Part, private metering::QuotaPorts {
   metering::Quotas& quotas() { return *quotas_; }
   void record(const RequestRecord& record) { usage_.record(record); }
   void watch_price(const RequestRecord& record) { prices_.note(record); }
+  void watch_skipped_fallback(std::string_view provider_name, std::string_view model, WallTime now) {
+    prices_.note_skipped(provider_name, model, now);
+  }
   void set_retention(Retention retention);
   admin::ControlPlane& plane() const { return plane_; }
 

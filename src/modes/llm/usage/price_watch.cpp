@@ -42,8 +42,21 @@ void PriceWatch::note(const RequestRecord& record) {
   const bool is_guessed = record.cost_source == kEstimateSource;
   if (!record.has_tokens || record.is_cache_hit || record.model.empty() || (record.cost && !is_guessed))
     return;
-  Call call{std::string(record.provider_name), std::string(record.model.substr(0, rows::kMaxId)),
-            record.billed.empty() ? record.tokens : usage_of_details(record.billed), record.time, is_guessed};
+  remember({std::string(record.provider_name), std::string(record.model.substr(0, rows::kMaxId)),
+            record.billed.empty() ? record.tokens : usage_of_details(record.billed), record.time,
+            is_guessed});
+}
+
+void PriceWatch::note_skipped(std::string_view provider_name, std::string_view model, WallTime now) {
+  remember({.provider_name = std::string(provider_name),
+            .model = std::string(model.substr(0, rows::kMaxId)),
+            .usage = {},
+            .time = now,
+            .is_skipped = true});
+}
+
+void PriceWatch::remember(Call call) {
+  const bool is_guessed = call.is_guessed;
   std::string name = call.provider_name + "/" + call.model;
   const std::lock_guard lock(mutex_);
   last_calls_.insert_or_assign(std::move(name), std::move(call));
@@ -81,7 +94,7 @@ void PriceWatch::add_warnings(metrics::Warnings& out) const {
   }();
   const std::shared_ptr<const Catalog> catalog = calls.empty() ? nullptr : served_catalog(plane_);
   if (!catalog) return;
-  std::vector<std::string> guessed, uncorrected, missing;
+  std::vector<std::string> guessed, uncorrected, missing, skipped;
   for (const auto& [name, call] : calls) {
     const Provider* provider = catalog->providers.find(call.provider_name);
     if (provider == nullptr || provider->is_stand_in() || plane_.now() - call.time > kWatchPricesFor)
@@ -95,7 +108,8 @@ void PriceWatch::add_warnings(metrics::Warnings& out) const {
     const std::string tier =
         call.usage.tier.service_tier.empty() ? call.usage.tier.speed : call.usage.tier.service_tier;
     const std::string suffix = bill.cost && !tier.empty() ? " at the tier " + printable(tier) : "";
-    (call.is_guessed ? guessed : missing).push_back(printable(name) + suffix);
+    std::vector<std::string>& unpriced = call.is_skipped ? skipped : missing;
+    (call.is_guessed ? guessed : unpriced).push_back(printable(name) + suffix);
   }
   if (!guessed.empty())
     out.push_back({kGuessedPrices, "budgets and reports use a guessed price for " + in_words(guessed)});
@@ -104,6 +118,9 @@ void PriceWatch::add_warnings(metrics::Warnings& out) const {
                                             in_words(uncorrected)});
   if (!missing.empty())
     out.push_back({kMissingPrices, "budgets and reports leave out the calls to " + in_words(missing) +
+                                       ", for lack of a price"});
+  if (!skipped.empty())
+    out.push_back({kMissingPrices, "calls under a budget cannot fall back to " + in_words(skipped) +
                                        ", for lack of a price"});
 }
 

@@ -19,7 +19,9 @@ class PriceWatch {
  public:
   explicit PriceWatch(const admin::ControlPlane& plane) : plane_(plane), biller_(&plane.store(), false) {}
 
-  void note(const RequestRecord& record);           // from any thread
+  void note(const RequestRecord& record);  // from any thread
+  // A budget has kept a call from this fallback. Likewise.
+  void note_skipped(std::string_view provider_name, std::string_view model, WallTime now);
   void add_warnings(metrics::Warnings& out) const;  // on the control loop
   // Likewise, after a recalculation of everybody's calls in this period.
   void note_repricing(std::string_view selector, int64_t from_ms, int64_t to_ms);
@@ -29,8 +31,9 @@ class PriceWatch {
     std::string provider_name, model;
     Usage usage;
     WallTime time;
-    bool is_guessed = false;
+    bool is_guessed = false, is_skipped = false;
   };
+  void remember(Call call);
   Bill bill_now(const Provider& provider, const Call& call) const;
 
   const admin::ControlPlane& plane_;
