@@ -519,6 +519,10 @@ class Tools(InFolder):
             ([*self.API, "--approve", "shop.pay:amount"], "in quotes"),
             ([*self.API, "--approve", "shp.pay"], "one of the servers"),
             ([*self.API, "--approve", "shop.py:amount>1000"], "has no tool py, did you mean pay?"),
+            (
+                [*self.API, "--approve", "shop.transfer"],
+                "--approve for shop: the document has no tool transfer. It has pay, refund, tip, note\n",
+            ),
             ([*self.API, "--approve", "shop.pay:amuont>1000"], "no argument amuont for pay, did you mean amount?"),
             ([*self.API, "--approve", "shop.pay:colour>1000"], "no argument colour for pay\n"),
             ([*self.API, "--approve", "shop.refund:amount>1000"], "did you mean body.amount?"),

@@ -21,6 +21,12 @@ std::string with_hint(std::string problem, std::optional<std::string_view> meant
   return meant ? problem.append(", did you mean ").append(printable(*meant)).append("?") : problem;
 }
 
+std::string has_no_tool(const std::string& name, const Strings& tools) {
+  const std::optional<std::string_view> meant = nearest(name, {tools.begin(), tools.end()});
+  return with_hint("has no tool " + printable(name), meant) + (meant ? "" : ".") + " It has " +
+         printable(in_words(tools), 600);
+}
+
 // The tools that the configuration tells of: all of a document, and otherwise those that `tools` has.
 class KnownTools {
  public:
@@ -42,10 +48,7 @@ class KnownTools {
       if (others_[i].match(patterns, own_[i])) return own_[i];
     return "";
   }
-  std::string no_such_tool(const std::string& name) const {
-    return with_hint("the document has no tool " + printable(name),
-                     nearest(name, {own_.begin(), own_.end()}));
-  }
+  std::string no_such_tool(const std::string& name) const { return "the document " + has_no_tool(name, own_); }
 
  private:
   Strings own_;

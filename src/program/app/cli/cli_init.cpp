@@ -91,14 +91,19 @@ InitOptions with_init_folder(InitOptions options, const config::Surroundings& ar
   return options;
 }
 
-// A node only warns of a model provider that it has to leave out, and of an approval for a tool or an
-// argument that an API's document lacks. The approval would then be asked for no call, or for all.
-bool is_slip_in_flags(const InitPlan& plan, const Config& made, const config::Problem& problem) {
+// The API of whose --approve the problem is; "" for other problems.
+std::string api_of_approval(const InitPlan& plan, const Config& made, const config::Problem& problem) {
   const std::vector<gateway::AppConfig>& apps = made.gateway.apps;
   for (size_t i = 0; i < apps.size(); ++i)
     if (problem.path.starts_with(config::item("apps", i) + ".authorization.inbound.policies"))
-      return std::ranges::count(plan.apis, apps[i].name) > 0;
-  return problem.path.starts_with("providers.");
+      return std::ranges::count(plan.apis, apps[i].name) > 0 ? apps[i].name : "";
+  return "";
+}
+
+// A node only warns of a model provider that it has to leave out, and of an approval for a tool or an
+// argument that an API's document lacks. The approval would then be asked for no call, or for all.
+bool is_slip_in_flags(const InitPlan& plan, const Config& made, const config::Problem& problem) {
+  return problem.path.starts_with("providers.") || !api_of_approval(plan, made, problem).empty();
 }
 
 // An error with the code invalid is one of usage.
@@ -211,7 +216,11 @@ class FirstSetup {
       if (const size_t at = text.find(yaml_quoted(copy)); at != std::string::npos)
         text.replace(at, yaml_quoted(copy).size(), yaml_quoted(original));
     const Loaded loaded = load_config(text, file.path, around, &secrets_);
-    for (const config::Problem& problem : loaded.problems) shell_.err << config::to_line(problem) << '\n';
+    for (const config::Problem& problem : loaded.problems) {
+      const std::string api = api_of_approval(plan_, loaded.config, problem);
+      shell_.err << (api.empty() ? config::to_line(problem) : "--approve for " + api + ": " + problem.message)
+                 << '\n';
+    }
     const auto is_slip = std::bind_front(is_slip_in_flags, std::cref(plan_), std::cref(loaded.config));
     if (loaded.ok() && std::ranges::none_of(loaded.problems, is_slip)) return {};
     return Error(Code::invalid, "these values give no valid configuration, so nothing was written");
