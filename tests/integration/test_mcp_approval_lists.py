@@ -280,6 +280,21 @@ class WithTheError(Scene):
             self.assertEqual(agent.text(tool), "{}")
 
 
+class AtOneNode(Scene):
+    layout = "node"
+
+    def test_a_call_goes_on_waiting_through_a_restart(self):
+        person = self.person()
+        link = link_in(person.agent.text("bank_pay", to="later"))
+        self.provider.command("restart")
+        self.assertEqual([call["link"] for call in self.waiting(person)], [link])
+        self.assertIn("Approved", self.decide(person, link))
+        self.assertEqual(person.agent.text("bank_pay", to="later"), '{"to": "later"}')
+        self.provider.command("restart")
+        self.assertIn("Unless somebody approved it, its call has not run.", person.get(link).text)
+        self.assertIn(WAITS, person.agent.text("bank_pay", to="later"))
+
+
 class WithAJournal(Scene):
     @classmethod
     def configure(cls, config):

@@ -58,10 +58,11 @@ class Shard {
     if (const auto found = index_.find(key); found != index_.end()) erase(found->second);
   }
 
-  void list(MonoTime now, std::vector<CachedValue>& out) {
+  void list(std::string_view prefix, MonoTime now, std::vector<CachedValue>& out) {
     const std::lock_guard lock(mutex_);
     for (auto entry = entries_.rbegin(); entry != entries_.rend(); ++entry)
-      if (now < entry->expires) out.push_back({entry->key, entry->value, entry->expires - now});
+      if (now < entry->expires && entry->key.starts_with(prefix))
+        out.push_back({entry->key, entry->value, entry->expires - now});
   }
 
   // Of one holder, or of all.
@@ -137,7 +138,13 @@ class Local final : public FairCache {
 
   std::vector<CachedValue> list_reserved(MonoTime now) {
     std::vector<CachedValue> all;
-    for (const auto& one : reserved_) one->list(now, all);
+    for (const auto& one : reserved_) one->list("", now, all);
+    return all;
+  }
+
+  std::vector<CachedValue> list_unreserved(std::string_view prefix, MonoTime now) {
+    std::vector<CachedValue> all;
+    for (const auto& one : shards_) one->list(prefix, now, all);
     return all;
   }
 
@@ -166,6 +173,11 @@ std::unique_ptr<Cache> make_local_cache(size_t max_bytes) { return std::make_uni
 std::vector<CachedValue> list_reserved(Cache& cache, MonoTime now) {
   auto* local = dynamic_cast<Local*>(&cache);
   return local != nullptr ? local->list_reserved(now) : std::vector<CachedValue>();
+}
+
+std::vector<CachedValue> list_unreserved(Cache& cache, std::string_view prefix, MonoTime now) {
+  auto* local = dynamic_cast<Local*>(&cache);
+  return local != nullptr ? local->list_unreserved(prefix, now) : std::vector<CachedValue>();
 }
 
 }  // namespace kith::state

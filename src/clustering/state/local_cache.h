@@ -21,5 +21,7 @@ struct CachedValue {
 };
 // The entries of those keys, the longest unused first. None of a cache of another kind.
 std::vector<CachedValue> list_reserved(Cache& cache, MonoTime now);
+// Likewise those of the other keys that begin with the prefix.
+std::vector<CachedValue> list_unreserved(Cache& cache, std::string_view prefix, MonoTime now);
 
 }  // namespace kith::state

@@ -29,6 +29,7 @@ constexpr std::pair<std::string_view, std::string Approval::*> kApprovalTexts[] 
     {"connector", &Approval::connector},
     {"decided_by", &Approval::decided_by}};
 
+// A restart hands over the entries whose names begin so (app/serving/left_sessions.cpp).
 std::string approval_name(const std::string& digest) { return "approval " + digest; }
 
 Duration time_left(const Approval& approval, WallTime now) {

@@ -46,10 +46,11 @@ class ApprovalPage {
     const std::string digest = ticket.substr(0, 2 * HashKey::kSize);
     KITH_CO_TRY(approval_, co_await approvals_.find(digest));
     if (approval_.id.empty() || ticket != digest + approval_.id || is_caller_disabled(services_, approval_))
-      co_return Error(
-          Code::not_found,
-          "This request has expired, or its call has run. If it is still needed, let the agent call again.",
-          Side::client);
+      co_return Error(Code::not_found,
+                      "This request has expired, has been used, or has ended with a stop of Kith. Unless "
+                      "somebody approved "
+                      "it, its call has not run. If it is still needed, let the agent call again.",
+                      Side::client);
     if (approval_.is_for_admins) co_return not_allowed("An administrator decides about this call.");
     if (!context_.is_safe_method()) co_await context_.user_checks->run(context_, gateway::Patience::issuance);
     const identity::Identity* who =

@@ -99,8 +99,13 @@ void put_back(LeftSessions left, state::SessionStore& store, runtime::Loop& loop
 }
 
 void pack_cache(state::Cache& cache, MonoTime now, Bytes& records) {
+  // Their single-use codes stay behind, so a call that is approved already cannot run a second time.
+  constexpr std::string_view kApprovalKeys = "/kith/mcp:approval";
+  std::vector<state::CachedValue> entries = state::list_reserved(cache, now);
+  for (state::CachedValue& entry : state::list_unreserved(cache, kApprovalKeys, now))
+    entries.push_back(std::move(entry));
   Writer out(records);
-  for (const state::CachedValue& entry : state::list_reserved(cache, now)) {
+  for (const state::CachedValue& entry : entries) {
     Bytes packed;
     Writer fields(packed);
     fields.string(entry.key);

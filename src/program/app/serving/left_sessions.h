@@ -26,8 +26,8 @@ std::optional<LeftSessions> unpack_sessions(ByteView packed);
 // On the thread that builds the node.
 void put_back(LeftSessions left, state::SessionStore& store, runtime::Loop& loop);
 
-// What a logout of those sessions needs of a local cache (store/reserved_keys.h). It is added to the records,
-// as entries of a store that a session table passes over.
+// What a logout of those sessions needs of a local cache (store/reserved_keys.h), and the calls that wait for
+// an approval. It is added to the records, as entries of a store that a session table passes over.
 void pack_cache(state::Cache& cache, MonoTime now, Bytes& records);
 void put_back_cache(ByteView records, state::Cache& cache, runtime::Loop& loop);
 
