@@ -99,6 +99,18 @@ class Changes(AgentTest):
         self.upstream.broadcast("resources/updated", uri=REPORT)
         self.assertEqual(kept.next()["method"], "notifications/resources/updated")
 
+    def test_a_subscription_outlasts_changes_of_the_servers_until_it_loses_a_resource(self):
+        stream = self.listen(self.person())
+        for _ in range(2):
+            more, former = self.serve(McpServer), list(self.upstream.streams)
+            self.reload(lambda config: config["apps"].append(mcp.proxy_app("more", more.url)))
+            wait_until(lambda: more.streams, 20, "the stream of the new server")
+            wait_until(lambda: any(one not in former for one in self.upstream.streams), 20, "the next subscription")
+            self.upstream.broadcast("resources/updated", uri=REPORT)
+            self.assertEqual(stream.next().get("method"), "notifications/resources/updated")
+        self.reload(lambda config: config["apps"].remove(named(config["apps"], "files")))
+        self.assertEqual(stream.all()[-1]["result"]["resultType"], "complete")
+
     def test_a_sessions_stream_outlasts_a_reload_and_its_updates_go_by_the_present_policy(self):
         stream = self.stream(self.person(), REPORT)
 

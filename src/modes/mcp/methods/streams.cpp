@@ -39,6 +39,8 @@ struct Feed {
   size_t opening_count = 0;
   bool is_of_request = false;  // it brings the rest of one request's stream, and no news
   bool is_retrying = false;
+  bool has_head = false;  // which an earlier feed of the same stream has sent
+  bool moves = false;     // the stream stays open, for a feed of the present configuration
 };
 
 // The list changes that were asked for, or all of them, and the resources.
@@ -345,10 +347,20 @@ std::string take_announcements(Feed& feed) {
 }
 
 // A reload has changed the servers, and the client's next stream follows the new ones. On the SSE transport
-// the session would end with it.
+// the session would end with it. A modern client's stream moves, once its loop has the new configuration.
 bool is_outdated(const Feed& feed) {
   const Services& services = feed.call.services;
-  return feed.call.session->kind != Session::Kind::sse && !services.state.has_lineup_of(services.provider);
+  if (feed.call.session->kind == Session::Kind::sse || services.state.has_lineup_of(services.provider))
+    return false;
+  return !feed.call.is_modern || services.state.present_like(services) != &services;
+}
+
+// Tells a modern client that its subscription has ended in order.
+Task<Result<void>> complete_subscription(Call& call) {
+  const std::string text =
+      event_frame(format_result(call.message.id, with_subscription_id(call, R"({"resultType":"complete"})")));
+  KITH_CO_TRY_VOID(co_await call.context->exchange.write(as_bytes(text)));
+  co_return co_await call.context->exchange.finish();
 }
 
 Task<Result<void>> write_events(Feed& feed, std::string text) {
@@ -366,6 +378,8 @@ Task<Result<void>> write_events(Feed& feed, std::string text) {
       std::string().swap(text);
       continue;
     }
+    feed.moves = is_over && call.is_modern;
+    if (feed.moves) co_return Result<void>();
     if (is_over) call.halt(Call::Halt::restart);
     if (is_last || is_over) break;
     const MonoTime deadline =
@@ -374,12 +388,7 @@ Task<Result<void>> write_events(Feed& feed, std::string text) {
     const bool has_news = co_await feed.outbox->wait_until(deadline, std::move(stop));
     if (!has_news) http::append_comment(text, "keep-alive");
   }
-  // Tells a modern client that its subscription has ended in order.
-  if (call.is_modern && call.halted == Call::Halt::restart) {
-    text = event_frame(
-        format_result(call.message.id, with_subscription_id(call, R"({"resultType":"complete"})")));
-    KITH_CO_TRY_VOID(co_await call.context->exchange.write(as_bytes(text)));
-  }
+  if (call.is_modern && call.halted == Call::Halt::restart) co_return co_await complete_subscription(call);
   co_return co_await call.context->exchange.finish();
 }
 
@@ -397,7 +406,8 @@ Task<void> hold_stream(Feed& feed, std::string first_event) {
     on_reload.emplace(under_way->streams(), context, restart);
   }
   http::ResponseHead head = event_stream_head();
-  Result<void> written = co_await context.exchange.start(std::move(head));
+  Result<void> written;
+  if (!feed.has_head) written = co_await context.exchange.start(std::move(head));
   if (written) written = co_await write_events(feed, std::move(first_event));
   if (!written) context.exchange.abort();
   if (call.halted == Call::Halt::revoked) context.reason = "token revoked";
@@ -419,11 +429,8 @@ Task<void> follow_once_initialized(Feed& feed) {
 
 // By the index of the app. What the policy denies, a rate limit has no room for, or no app has, is left out.
 // honoured: the others, as the client has named them.
-Task<std::vector<Strings>> subscribed_resources(Feed& feed, Strings& honoured) {
+Task<std::vector<Strings>> subscribed_resources(Feed& feed, const Strings& wanted, Strings& honoured) {
   Call& call = feed.call;
-  Strings wanted;
-  Elements each(member(member(call.message.params, "notifications"), "resourceSubscriptions"));
-  while (wanted.size() < kMaxSubscribedResources && each.next()) wanted.push_back(text_of(each.value()));
   const std::vector<const App*> owners = co_await find_resource_apps(call, wanted);
   std::vector<Strings> uris(call.services.provider.apps.size());
   Target target;
@@ -453,6 +460,67 @@ Task<std::vector<Strings>> subscribed_resources(Feed& feed, Strings& honoured) {
     call.services.auditor.record(call, *app, target, outcome);
   }
   co_return uris;
+}
+
+// A subscriptions/listen. Clients do not open another when it ends, so it goes from one configuration to the
+// next for as long as each grants all that was acknowledged.
+struct Listener {
+  enum class State : uint8_t { fresh, moves, refused, ended };
+  State state = State::fresh;
+  Strings uris;  // that the client has asked for, and later those that were acknowledged
+};
+
+Task<void> listen_to_servers(Call& call, Listener& listener) {
+  Services& services = call.services;
+  // A legacy server allows one stream in a session, so this one cannot share its user's.
+  SessionPtr session = services.make_session(services.random_key(), Session::Kind::hidden, call.principal);
+  call.join(session);
+  Strings all;
+  Feed feed(call);
+  feed.has_head = listener.state != Listener::State::fresh;
+  std::vector<Strings> uris = co_await subscribed_resources(feed, listener.uris, all);
+  if (feed.has_head && all != listener.uris) co_return co_await end_session(services, std::move(session));
+  listener.uris = std::move(all);
+  session->attach(feed.outbox);
+  session->note_listed(kToolsBit | kPromptsBit | kResourcesBit, call.principal);
+  services.state.listeners.add(session, {.capacity = SIZE_MAX});
+  Strings unconnected = co_await unconnected_tags(call);
+  session->set_missing(std::move(unconnected));
+  for (const App* app : services.provider.proxies) {
+    auto follower = std::make_unique<Follower>(feed, *app);
+    follower->uris = std::move(uris[app->index]);
+    feed.followers.spawn(Follower::run(std::move(follower)));
+  }
+  co_await await_followers(feed);
+  std::string first;
+  if (feed.has_head) {
+    session->note_change();  // for what has changed while no server was followed
+  } else {
+    const std::string honoured = with_member("{}", "notifications", subscription_filter(call, listener.uris));
+    first = event_frame(
+        format_request({}, "notifications/subscriptions/acknowledged", with_subscription_id(call, honoured)));
+  }
+  co_await hold_stream(feed, std::move(first));
+  listener.state = feed.moves ? Listener::State::moves : Listener::State::ended;
+  services.state.listeners.remove(session);
+  // A server that is gone must not keep the stream from the others.
+  if (feed.moves && !services.scope.stopping()) {
+    services.scope.spawn(end_session(services, std::move(session)));
+  } else {
+    co_await end_session(services, std::move(session));
+  }
+}
+
+// Leaves the listener as it is if the present endpoint does not take it.
+Task<void> listen_anew(Services& present, const Call& first, Listener& listener) {
+  const Result<PrincipalPtr> found = co_await present.tokens.verify_again(first.principal);
+  if (!found || !present.config.stream_enabled || present.lacks_required_scopes(**found)) co_return;
+  gateway::UnderWay* under_way = present.node.under_way;
+  if (under_way != nullptr && !under_way->streams().allows(*first.context)) co_return;
+  Call again(present, *found, first.context);
+  again.message = first.message;
+  again.is_modern = true;
+  co_await listen_to_servers(again, listener);
 }
 
 }  // namespace
@@ -518,29 +586,22 @@ Task<void> serve_listen(Call& call, Reply& reply) {
     const Refusal invalid = refusal(400, kInvalidParams, "The params need notifications.");
     co_return co_await reply.refuse(call.message.id, invalid);
   }
-  // A legacy server allows one stream in a session, so this one cannot share its user's.
-  SessionPtr session = services.make_session(services.random_key(), Session::Kind::hidden, call.principal);
-  call.join(session);
-  Strings all;
-  Feed feed(call);
-  std::vector<Strings> uris = co_await subscribed_resources(feed, all);
-  session->attach(feed.outbox);
-  session->note_listed(kToolsBit | kPromptsBit | kResourcesBit, call.principal);
-  services.state.listeners.add(session, {.capacity = SIZE_MAX});
-  Strings unconnected = co_await unconnected_tags(call);
-  session->set_missing(std::move(unconnected));
-  for (const App* app : services.provider.proxies) {
-    auto follower = std::make_unique<Follower>(feed, *app);
-    follower->uris = std::move(uris[app->index]);
-    feed.followers.spawn(Follower::run(std::move(follower)));
+  Listener listener;
+  Elements each(member(member(call.message.params, "notifications"), "resourceSubscriptions"));
+  while (listener.uris.size() < kMaxSubscribedResources && each.next())
+    listener.uris.push_back(text_of(each.value()));
+  co_await listen_to_servers(call, listener);
+  call.unlink();  // or the former policies would go on judging it
+  while (listener.state == Listener::State::moves) {
+    listener.state = Listener::State::refused;
+    Services* present = services.state.present_like(services);
+    if (present == nullptr) break;
+    Task<bool> serving = present->host.run_as_request(listen_anew(*present, call, listener));
+    (void)co_await std::move(serving);
   }
-  co_await await_followers(feed);
-  const std::string honoured = with_member("{}", "notifications", subscription_filter(call, all));
-  std::string first = event_frame(
-      format_request({}, "notifications/subscriptions/acknowledged", with_subscription_id(call, honoured)));
-  co_await hold_stream(feed, std::move(first));
-  services.state.listeners.remove(session);
-  co_await end_session(services, std::move(session));
+  if (listener.state != Listener::State::refused) co_return;
+  const Result<void> completed = co_await complete_subscription(call);
+  if (!completed) call.context->exchange.abort();
 }
 
 }  // namespace kith::modes::mcp
