@@ -481,6 +481,36 @@ class Tools(InFolder):
         self.assertLessEqual(max(len(re.findall(r"\w:(?: |$)", line)) for line in lines), 5, lines)
         self.assertNotIn(self.stored("bridge.token"), text)
 
+    def secure(self, scheme, security=({"key": []},)):
+        file = self.folder / "shop.json"
+        more = {"security": security, "components": {"securitySchemes": {"key": scheme}}}
+        file.write_text(json.dumps({**json.loads(file.read_text()), **more}))
+
+    def test_an_api_gets_its_key_in_the_header_that_its_document_names(self):
+        self.secure({"type": "apiKey", "in": "header", "name": "X-Shop-Key"})
+        self.init(*GOOGLE, *self.API, typed=f"{SECRET}\nof the shop\n")
+        self.assert_all_is_well()
+        self.assertEqual((self.stored("google.secret"), self.stored("shop.api-key")), (SECRET, "of the shop"))
+        self.assertIn('{ header: "X-Shop-Key", value: <shop.api-key> }', self.config.read_text())
+        self.secure({"type": "http", "scheme": "Bearer"})
+        self.init("--force", *URL, "--api", "my-shop=shop.json,http://127.0.0.1:8000", MY_SHOP_API_KEY="another")
+        self.assert_all_is_well()
+        self.assertEqual(self.stored("my-shop.api-key"), "another")
+        self.assertIn("{ bearerToken: <my-shop.api-key> }", self.config.read_text())
+
+    def test_an_api_without_the_credential_that_it_needs_draws_a_warning(self):
+        for scheme in ({"type": "http", "scheme": "bearer"}, {"type": "oauth2"}):
+            self.secure(scheme)
+            self.assertIn("asks for a credential (key)", self.kith("init", "--force", *URL, *self.API).stderr)
+            self.assertIn("will raise config_doubtful", self.kith("validate").stderr)
+        meant = self.config.read_text().replace("{ inbound:", "{ outbound: { type: unprotected }, inbound:")
+        self.config.write_text(meant)
+        self.assert_all_is_well()
+        self.secure({"type": "http", "scheme": "bearer"}, [{"key": []}, {}])
+        self.init("--force", *URL, *self.API)
+        self.assert_all_is_well()
+        self.assertNotIn("outbound", self.config.read_text())
+
     def test_an_argument_passes_if_one_of_the_tools_may_have_it(self):
         free = "shop.tip:body.other>1", "shop.note:body.other>1", "files.any:thing>1"
         for call in ("shop.refund:body.amount>1", "shop.*:amount>1", *free):

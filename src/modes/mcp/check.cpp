@@ -263,6 +263,12 @@ void ServerConfig::check(const gateway::Checks& checks, const std::string& path,
     api = check_api(reader, path + ".openapi", settings, app.name);
     reader.note_change(config::change_by("bridge_takes_all_forms", path + ".openapi"));
   }
+  if (api && !api->security_scheme.empty() && !reader.has(path + ".authorization.outbound"))
+    reader.slip_at(path + ".authorization.outbound",
+                   "is missing, but the document of " + printable(app.name) + " asks for a credential (" +
+                       printable(api->security_scheme) +
+                       "). Set it to { type: credential, credential: { header: NAME, value: <SECRET> } } or "
+                       "another type, or to { type: unprotected } if the API needs none");
   for (const NameProblem& problem :
        find_name_problems(settings, settings.prefix_for(app.name), api ? &*api : nullptr))
     reader.warn_at(path + "." + problem.key, problem.message);

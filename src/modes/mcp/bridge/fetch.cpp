@@ -61,6 +61,11 @@ void take_api(Services& services, const App& app, ApiPtr api) {
   for (const NameProblem& problem : find_name_problems(app.settings, app.prefix, api.get()))
     services.log.warn("openapi document has a problem",
                       {{"app", app.name}, {"error", problem.key + ": " + problem.message}});
+  const OutboundConfig& outbound = app.settings.outbound;
+  if (!api->security_scheme.empty() && outbound.type == OutboundConfig::Type::unprotected &&
+      outbound.headers.empty())
+    services.log.warn("openapi document has a problem",
+                      {{"app", app.name}, {"error", "it asks for a credential, and the app sends none"}});
   services.log.info("openapi document read",
                     {{"app", app.name}, {"tools", api->tools.size()}, {"warnings", api->warnings.size()}});
   app.state->set_api(std::move(api));

@@ -6,6 +6,7 @@
 
 #include "base/json_text.h"
 #include "base/text.h"
+#include "gateway/api_security.h"
 #include "gateway/upstream/headers.h"
 #include "http/chars.h"
 #include "modes/mcp/bridge/accept.h"
@@ -521,6 +522,7 @@ Result<Api> read_openapi(std::string_view text, const ApiOptions& options) {
   if (api.tools.empty())
     return unusable("none of its operations makes a tool" +
                     (api.warnings.empty() ? "" : ": " + api.warnings.front()));
+  if (const auto security = gateway::find_api_security(*top)) api.security_scheme = security->scheme;
   return api;
 }
 

@@ -57,6 +57,7 @@ struct Operation {
 
 struct Api {
   std::string server_url;          // the document's first, or ""
+  std::string security_scheme;     // of the credential that it asks for, or ""
   std::vector<std::string> tools;  // in the document's order
   std::map<std::string, Operation, std::less<>> operations;
   std::map<std::string, std::string, std::less<>> long_names;  // by the shortened name, with its prefix

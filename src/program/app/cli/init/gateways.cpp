@@ -42,7 +42,7 @@ Result<void> plan_gateways(Interview& interview, FirstSecrets& secrets, InitPlan
   KITH_TRY(const http::Url url, plan_url(interview, plan));
   KITH_TRY(const std::string connector, plan_gateway_login(interview, plan, url));
   std::vector<InitModelProvider> models;
-  std::string tools;
+  ToolApps tools;
   if (plan.has_models) {
     KITH_TRY(models, models_setup()->plan(interview, plan, connector));
   }
@@ -50,12 +50,15 @@ Result<void> plan_gateways(Interview& interview, FirstSecrets& secrets, InitPlan
     KITH_TRY(tools, plan_tools(interview, secrets, plan));
   }
   KITH_TRY_VOID(plan_site(interview, secrets, plan, url, connector));
-  plan.apps += tools;
   KITH_TRY_VOID(plan.has_own_users ? plan_mail(interview, secrets, plan)
                                    : plan_client_secret(interview, secrets, plan, connector));
   if (plan.has_models) {
     KITH_TRY(const std::string providers, models_setup()->plan_providers(interview, secrets, models));
     plan.blocks += providers;
+  }
+  if (tools) {
+    KITH_TRY(const std::string apps, tools());
+    plan.apps += apps;
   }
   return {};
 }

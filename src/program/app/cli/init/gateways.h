@@ -27,7 +27,10 @@ const ModelsSetup* make_models_setup();
 const ModelsSetup* models_setup();
 
 std::vector<const InitFlag*> tool_flags();
-// Takes those flags, and returns items of `apps`.
-Result<std::string> plan_tools(Interview& interview, FirstSecrets& secrets, InitPlan& plan);
+// Gets the keys of the APIs, and returns items of `apps`. It comes last, or an API would get a line of standard
+// input that is meant for another secret.
+using ToolApps = std::function<Result<std::string>()>;
+// Takes those flags. The arguments outlive the result.
+Result<ToolApps> plan_tools(Interview& interview, FirstSecrets& secrets, InitPlan& plan);
 
 }  // namespace kith::app

@@ -1,11 +1,14 @@
 // The journey Tools: agents reach servers and REST APIs through the MCP gateway (docs/start/tools.md).
 #include <algorithm>
+#include <cctype>
 #include <filesystem>
 
 #include "app/cli/config_folder.h"
 #include "app/cli/init/gateways.h"
 #include "base/text.h"
+#include "config/yaml_json.h"
 #include "crypto/hash.h"
+#include "gateway/api_security.h"
 #include "gateway/stdio_bridge.h"
 #include "http/message.h"
 
@@ -18,13 +21,25 @@ constexpr InitFlag kStdioFlag{"--stdio",
 constexpr InitFlag kMcpFlag{"--mcp", "Offer the tools of an MCP server, as NAME=URL; may be repeated",
                             "An MCP server, such as ledger=http://ledger.internal:8080/mcp", true};
 constexpr InitFlag kApiFlag{"--api",
-                            "Offer a REST API as tools, as NAME=OPENAPI_DOCUMENT[,BASE_URL]; may be repeated",
+                            "Offer a REST API as tools, as NAME=OPENAPI_DOCUMENT[,BASE_URL], with any key from "
+                            "NAME_API_KEY or standard input; may be repeated",
                             "A REST API, such as shop=openapi.yaml,http://127.0.0.1:8000", true};
 constexpr InitFlag kApproveFlag{
     "--approve", "Have the agent's user approve a tool, as NAME.TOOL[:ARGUMENT>NUMBER]; may be repeated",
     "A call that its user approves, such as shop.pay:amount>1000", true};
 constexpr const char* kBridgeTokenName = gateway::kStdioBridgeTokenName;
 constexpr const char* kAllowOtherTools = R"({ tools: ["*"], allowAll: true })";
+constexpr size_t kMaxApiDocumentBytes = size_t{64} << 20;
+
+// The configuration's own check reports a document that cannot be read.
+std::optional<gateway::ApiSecurity> security_of_document(Shell& shell, const std::string& path) {
+  constexpr JsonLimits kLimits{kMaxApiDocumentBytes, 100};
+  const std::string text = shell.files.read(path, kMaxApiDocumentBytes).value_or("");
+  Result<json::value> document = parse_json(text, kLimits);
+  if (!document) document = config::yaml_as_json(text, kLimits);
+  if (!document || !document->is_object()) return std::nullopt;
+  return gateway::find_api_security(document->get_object());
+}
 
 class ToolsPlanner {
  public:
@@ -45,7 +60,7 @@ class ToolsPlanner {
       return unexpected_value(words.substr(0, words.find('=') + 1),
                               "a program first; bridge.yaml takes variables later, in env");
     KITH_TRY_VOID(add_server(name, "mcpProxy", upstream_line(gateway::stdio_bridge_origin() + "/" + name)));
-    servers_.back().is_stdio = true;
+    servers_.back().credential = "bearerToken: <" + std::string(kBridgeTokenName) + ">";
     commands_.push_back(yaml_quoted(name) + ": " + yaml_quoted(command));
     return {};
   }
@@ -66,9 +81,35 @@ class ToolsPlanner {
       return unexpected_value(value, "NAME=OPENAPI_DOCUMENT[,BASE_URL], such as shop=openapi.yaml");
     KITH_TRY(const std::string uri, bring_document(name, document));
     plan_.apis.push_back(name);
-    return add_server(name, "mcpBridge",
-                      "openapi: { spec: { uri: " + yaml_quoted(uri) + " }" +
-                          (base.empty() ? "" : ", baseURL: " + yaml_quoted(base)) + " }");
+    KITH_TRY_VOID(add_server(name, "mcpBridge",
+                             "openapi: { spec: { uri: " + yaml_quoted(uri) + " }" +
+                                 (base.empty() ? "" : ", baseURL: " + yaml_quoted(base)) + " }"));
+    const std::filesystem::path folder = std::filesystem::path(secrets_path_).parent_path();
+    servers_.back().security =
+        security_of_document(shell_, uri == document ? (folder / document).string() : document);
+    return {};
+  }
+
+  // Without a key the configuration's own check warns.
+  Result<void> add_api_keys(Interview& interview, FirstSecrets& secrets) {
+    for (Server& server : servers_) {
+      if (!server.security || !server.security->is_one_key) continue;
+      std::string variable = server.name + "_API_KEY";
+      for (char& c : variable) c = c == '-' ? '_' : static_cast<char>(std::toupper(c));
+      const std::string secret = secret_of_key_variable(variable);
+      KITH_TRY(const std::string key, interview.api_key("API key of " + server.name + " (Enter for none)",
+                                                        variable, secrets.has(secret)));
+      if (!key.empty()) KITH_TRY_VOID(secrets.add(secret, key));
+      if (!secrets.has(secret)) {
+        plan_.before_start += "\nThe API " + server.name + " has no key. Set " + variable +
+                              ", and repeat the command with --force.\n";
+        continue;
+      }
+      const std::string& header = server.security->key_header;
+      server.credential =
+          (header.empty() ? "bearerToken: <" : "header: " + yaml_quoted(header) + ", value: <") + secret + ">";
+    }
+    return {};
   }
 
   Result<void> add_approval(const std::string& value) {
@@ -99,10 +140,8 @@ class ToolsPlanner {
       if (!server.approved_tools.contains("*"))
         text.append(server.policies.empty() ? "" : "\n      ").append(kAllowOtherTools);
       text += "] }";
-      if (server.is_stdio)
-        text.append(",\n      outbound: { type: credential, credential: { bearerToken: <")
-            .append(kBridgeTokenName)
-            .append("> } }");
+      if (!server.credential.empty())
+        text += ",\n      outbound: { type: credential, credential: { " + server.credential + " } }";
       text += " }\n";
     }
     return text;
@@ -121,7 +160,8 @@ class ToolsPlanner {
   struct Server {
     std::string name, lines, policies;
     std::set<std::string> approved_tools;
-    bool is_stdio = false;
+    std::optional<gateway::ApiSecurity> security;
+    std::string credential;  // the entries of that map; "" for none
   };
 
   static std::pair<std::string, std::string> cut_at(const std::string& text, char sign) {
@@ -136,11 +176,10 @@ class ToolsPlanner {
   // The service cannot read a home folder, so it gets a copy. Returns what the configuration calls the
   // document.
   Result<std::string> bring_document(const std::string& name, const std::string& document) {
-    constexpr size_t kMaxCopiedBytes = size_t{64} << 20;
     if (!is_in_system_folder(secrets_path_) || is_in_system_folder(document) ||
         !shell_.files.exists(document) || !is_word_with(name, "_-"))
       return document;
-    KITH_TRY(std::string text, shell_.files.read(document, kMaxCopiedBytes));
+    KITH_TRY(std::string text, shell_.files.read(document, kMaxApiDocumentBytes));
     std::string copy = name + ".openapi" + std::filesystem::path(document).extension().string();
     plan_.other_files.push_back(
         {std::filesystem::path(secrets_path_).replace_filename(copy).string(), std::move(text)});
@@ -201,7 +240,7 @@ Result<void> plan_bridge(const ToolsPlanner& tools, FirstSecrets& secrets, InitP
 
 std::vector<const InitFlag*> tool_flags() { return {&kStdioFlag, &kMcpFlag, &kApiFlag, &kApproveFlag}; }
 
-Result<std::string> plan_tools(Interview& interview, FirstSecrets& secrets, InitPlan& plan) {
+Result<ToolApps> plan_tools(Interview& interview, FirstSecrets& secrets, InitPlan& plan) {
   ToolsPlanner tools(interview.shell(), plan, secrets.path());
   KITH_TRY_VOID(interview.collect(kStdioFlag, 0, std::bind_front(&ToolsPlanner::add_stdio, &tools)));
   KITH_TRY_VOID(interview.collect(kMcpFlag, 0, std::bind_front(&ToolsPlanner::add_remote, &tools)));
@@ -212,7 +251,10 @@ Result<std::string> plan_tools(Interview& interview, FirstSecrets& secrets, Init
                        "/mcp. Everybody who can sign in may call every tool.\n"
                        "To allow less, change `allow` and the policies in the file.\n";
   if (tools.needs_bridge()) KITH_TRY_VOID(plan_bridge(tools, secrets, plan));
-  return tools.apps();
+  return ToolApps([tools, &interview, &secrets]() mutable -> Result<std::string> {
+    KITH_TRY_VOID(tools.add_api_keys(interview, secrets));
+    return tools.apps();
+  });
 }
 
 }  // namespace kith::app
