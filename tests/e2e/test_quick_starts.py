@@ -118,6 +118,9 @@ class QuickStarts(TutorialTest):
         cause = "The server demo exited with status 2. It wrote:.*nowhere"
         self.assertRegex(printed, f"(?s)warning: {cause}.*bridge.yaml.*runs in the background")
         self.assertNotIn("server slow", printed)
+        status = self.type("kith status\n")
+        self.assertRegex(status, "app demo: .* is unhealthy.*\n.*Correct that server in bridge.yaml")
+        self.assertNotIn("app slow", status)
         self.assertNotIn(f"init --url http://localhost:{port}", self.type("ps -eww -o args\n"))
 
         browser = Browser(f"http://localhost:{port}")

@@ -57,7 +57,8 @@ class Packaged(ProcessTest):
 
     def test_a_quick_start_sets_up_the_service_once(self):
         printed = self.play(f"{SYSTEMD}kith start\nrm asked\n{TOOLS} --start --invite ann\nkith status\n! {TOOLS}")
-        self.assertRegex(printed, "(?s)stopped the node.*as a service.*Nothing needs attention.*kith.yaml exists")
+        # The stand-in starts no bridge.
+        self.assertRegex(printed, "(?s)stopped the node.*as a service.* is up .*Does kith bridge run.*kith.yaml exists")
         asked = (self.run_.dir / "asked").read_text().splitlines()
         self.assertEqual(asked, ["enable kith", "restart kith", "enable kith-bridge", "restart kith-bridge"])
 
@@ -176,7 +177,8 @@ class Packaged(ProcessTest):
         self.assertRegex(printed, "(?s)runs already.*does not serve yet")
 
     def test_the_services_can_read_their_folders_whatever_the_umask(self):
-        printed = self.play(f"rm -r /etc/kith\numask 077\n{TOOLS} /etc/kith --start\nkith status")
+        tools = TOOLS.replace("time=cat", "'time=sleep 60'")  # cat would be found to be no server
+        printed = self.play(f"rm -r /etc/kith\numask 077\n{tools} /etc/kith --start\nkith status")
         self.assertIn("Nothing needs attention", printed)
 
     def test_without_their_users_no_stdio_server_runs_and_the_printed_commands_make_them(self):

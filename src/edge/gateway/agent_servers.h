@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/json.h"
+#include "metrics/warning.h"
 #include "runtime/ports.h"
 #include "state/store_use.h"
 
@@ -36,6 +37,9 @@ class AgentServers {
                                                                           const AgentGrant& grant) = 0;
   // Of the sessions that agents have with them on this node. From any thread.
   virtual state::StoreUse session_use() const = 0;
+  // Lists the tools of the stdio servers, or of all that need no user, so that the status knows of them before
+  // an agent has come. It takes a few seconds at most. On any loop.
+  virtual runtime::Task<void> try_servers(runtime::Loop& here, bool stdio_alone) = 0;
 };
 
 }  // namespace kith::gateway

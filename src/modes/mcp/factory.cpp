@@ -4,12 +4,14 @@
 
 #include "admin/access/known_users.h"
 #include "gateway/agent_servers.h"
+#include "gateway/stdio_bridge.h"
 #include "modes/mcp/access/admission.h"
 #include "modes/mcp/access/tool_access.h"
 #include "modes/mcp/accounts/accounts.h"
 #include "modes/mcp/accounts/discovery.h"
 #include "modes/mcp/approvals/desk.h"
 #include "modes/mcp/endpoint.h"
+#include "modes/mcp/server_trial.h"
 
 namespace kith::modes::mcp {
 namespace {
@@ -116,6 +118,13 @@ class McpFactory final : public gateway::ModeFactory, public gateway::AgentServe
 
   state::StoreUse session_use() const override {
     return state_->sessions.use({provider_->config.max_sessions, provider_->config.has_session_reserve});
+  }
+
+  Task<void> try_servers(runtime::Loop& here, bool stdio_alone) override {
+    const auto is_stdio = [](const App* app) { return app->url.origin() == gateway::stdio_bridge_origin(); };
+    // The status of other nodes does not depend on a worker.
+    if (stdio_alone && std::ranges::none_of(provider_->proxies, is_stdio)) co_return;
+    co_await mcp::try_servers(*state_, here, stdio_alone);
   }
 
   json::object status() const override {

@@ -85,10 +85,18 @@ runtime::Loop* NodeState::any_loop() const {
 }
 
 Services* NodeState::present_on(const runtime::Loop& loop) const {
-  Services* present = nullptr;
+  const std::vector<Services*> present = all_present_on(loop);
+  return present.empty() ? nullptr : present.front();
+}
+
+std::vector<Services*> NodeState::all_present_on(const runtime::Loop& loop) const {
+  std::vector<Services*> present;
   const std::lock_guard lock(mutex_);
-  for (Services* one : watchers_)
-    if (&one->loop == &loop && (present == nullptr || &one->routes != &present->routes)) present = one;
+  for (Services* one : watchers_) {
+    if (&one->loop != &loop) continue;
+    if (!present.empty() && &one->routes != &present.front()->routes) present.clear();
+    present.push_back(one);
+  }
   return present;
 }
 

@@ -53,6 +53,7 @@ struct NodeState {
   // For work that is of no endpoint. Both may be null; the services last until the caller waits.
   runtime::Loop* any_loop() const;
   Services* present_on(const runtime::Loop& loop) const;
+  std::vector<Services*> all_present_on(const runtime::Loop& loop) const;  // one for each endpoint
 
  private:
   mutable std::mutex mutex_;

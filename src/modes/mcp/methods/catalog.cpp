@@ -72,8 +72,9 @@ void add_entries(Listing& listing, const ListKind& kind, std::string_view items)
   }
 }
 
-Task<Result<void>> fetch_pages(Call& call, const App& app, const ListKind& kind, Listing& listing) {
-  const MonoTime deadline = call.services.loop.now() + call.services.config.list_timeout;
+Task<Result<void>> fetch_pages(Call& call, const App& app, const ListKind& kind, Listing& listing,
+                               MonoTime deadline = kNever) {
+  deadline = std::min(deadline, call.services.loop.now() + call.services.config.list_timeout);
   std::string params = "{}";
   for (size_t pages = 0, bytes = 0; pages < kMaxListPages && bytes <= call.services.config.max_response_bytes;
        ++pages) {
@@ -571,6 +572,17 @@ Task<bool> can_list_tools(Call& call, const App& app) {
   Listing listing;
   const Result<void> fetched = co_await fetch_or_look_up(call, app, kToolList, listing);
   co_return fetched.has_value();
+}
+
+Task<void> try_tool_list(Call& call, const App& app, Duration timeout) {
+  runtime::Loop& loop = call.services.loop;
+  Listing listing;
+  const Result<void> fetched = co_await fetch_pages(call, app, kToolList, listing, loop.now() + timeout);
+  if (fetched) {
+    remember_tools(app, listing, loop.now());
+  } else if (fetched.error().code() != Code::timeout) {
+    note_failure(call, app, fetched.error(), true);
+  }
 }
 
 Task<std::vector<ToolList>> fetch_tool_lists(Call& call, const std::vector<const App*>& apps) {

@@ -38,7 +38,7 @@ std::string corrections_text(const json::object& level) {
 }  // namespace
 
 int NodeCommands::status() {
-  const auto body = ask("GET", "/v1/status");
+  const auto body = ask("GET", "/v1/status?try=stdio");
   if (!body) return kFailed;
   const int exit_status = find_string(*body, "status") == "up" ? kDone : kFailed;
   if (print_json(*body)) return exit_status;

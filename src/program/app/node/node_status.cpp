@@ -19,6 +19,7 @@
 #include "config/typing.h"
 #include "crypto/expiry.h"
 #include "crypto/hash.h"
+#include "gateway/agent_servers.h"
 #include "gateway/health.h"
 #include "gateway/request_metrics.h"
 #include "identity/connectors.h"
@@ -230,12 +231,19 @@ Result<std::unique_ptr<telemetry::Exporter>> NodeReports::make_exporter(Log log)
 }
 
 void NodeReports::serve(admin::RouteTable& table) {
-  table.on("GET /v1/status", [this](const admin::ControlRequest&) { return status(); });
+  table.on("GET /v1/status", [this](const admin::ControlRequest& request) { return status(std::string(request.get("try"))); });
   table.on("GET /v1/debug", [this](const admin::ControlRequest&) { return diagnostics(); });
 }
 
 // The response of `kith status`: a summary of a running node, and what needs attention in plain sentences.
-runtime::Task<admin::ControlReply> NodeReports::status() {
+// tried: the MCP servers that are asked first, "stdio" or "all". The dashboard polls, and names none.
+runtime::Task<admin::ControlReply> NodeReports::status(std::string tried) {
+  if (tried == "stdio" || tried == "all") {
+    const std::shared_ptr<const gateway::Routes> routes = node_.routes;  // a reload may come meanwhile
+    for (const gateway::App& app : routes->apps)
+      if (gateway::AgentServers* servers = app.mode->agent_servers())
+        co_await servers->try_servers(node_.ports.loop, tried == "stdio");
+  }
   const metrics::Samples samples = co_await sample();
   admin::ControlReply reply;
   reply.body = summarize(samples);

@@ -221,7 +221,11 @@ void explain_stdio_failures(const gateway::Routes& routes, metrics::Warnings& wa
     const std::string error =
         last_error_of_app(routes, message.substr(kHead.size(), message.size() - kHead.size() - tail.size()));
     if (!error.empty()) message.append(": ").append(error);
-    if (error.find("responded") == std::string::npos) message += ". Does kith bridge run on this machine?";
+    const bool has_responded = error.find("responded") != std::string::npos;
+    if (!has_responded) message += ". Does kith bridge run on this machine?";
+    warning.kind.remedy = has_responded
+                              ? "Correct that server in bridge.yaml. The bridge needs no restart."
+                              : "Run kith start, which starts the bridge of this machine's bridge.yaml.";
   }
 }
 

@@ -17,7 +17,7 @@ void warn_of_reloads(const Reloader::Taken& last, const std::optional<RemoteSecr
 void warn_of_slips(const Config& config, metrics::Warnings& warnings);
 void warn_of_metrics(const metrics::Samples& samples, const Config& config, WallTime now,
                      metrics::Warnings& warnings);
-// Adds the cause to the warnings of unhealthy stdio servers.
+// Adds the cause and the remedy to the warnings of unhealthy stdio servers.
 void explain_stdio_failures(const gateway::Routes& routes, metrics::Warnings& warnings);
 
 }  // namespace kith::app
