@@ -143,6 +143,17 @@ class QuickStarts(TutorialTest):
         self.assertRegex(self.type("kith stop 2>&1\n"), "(?s)stopped.*Browser sessions .* have ended")
         wait_until(lambda: is_free(8811) and not bridge.running(), 60, "the bridge to end with the node")
 
+    def test_an_approval_for_a_tool_that_the_server_lacks_is_refused(self):
+        self.take_usual_ports()
+        self.enter_empty_folder()
+        server = f"--stdio 'demo={Bridge(self.run_, program()).mock()}'"
+        init = f"kith init --url http://localhost:{self.run_.ports.next()} {server} --start --force --approve"
+        printed = self.type(init + " demo.cuont 2>&1 || echo status $?\n")
+        self.assertRegex(printed, "(?s)--approve: .* has no tool cuont, did you mean count.*status 2")
+        wait_until(lambda: is_free(9900) and is_free(8811), 60, "the node and its bridge to end")
+        self.assertIn("mcp_approval_unmatched", self.type("kith start\nkith status\n"))
+        self.assertIn("Nothing needs attention.", self.type(init + " demo.count\nkith status\n"))
+
     def test_the_shell_gives_a_node_only_the_provider_variables_that_its_file_needs(self):
         self.take_usual_ports()
         provider = ModelProvider(self.run_.ports.next())

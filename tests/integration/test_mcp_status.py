@@ -33,6 +33,26 @@ class Status(GatewayTest):
         wait_until(lambda: not after_a_list(), 30, self.warnings, 0.2)
 
 
+class Approvals(GatewayTest):
+    @classmethod
+    def prepare(cls):
+        cls.steady = cls.server()
+
+    @classmethod
+    def configure(cls, config):
+        names = (["echo", "ecko", "later_*"], ["wipe_*"])
+        policies = [{"tools": tools, "approval": "admin"} for tools in names]
+        config["server"] = {"master_key": "k" * 64}
+        config["apps"].append(mcp.proxy_app("steady", cls.steady.url, {"policies": policies}))
+
+    def test_a_name_that_is_of_no_tool_needs_attention_once_the_list_is_known(self):
+        self.assertNotIn("guards nothing", self.command("status"))
+        self.client().tools()
+        status = self.command("status")
+        self.assertEqual(re.findall(r"the app steady has no tool ([\w*]+)", status), ["ecko", "wipe_*"])
+        self.assertIn("did you mean echo?", status)
+
+
 class OnlySse(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         self.server.requests.append(self.rfile.read(int(self.headers["Content-Length"])))

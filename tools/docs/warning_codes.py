@@ -52,6 +52,7 @@ MEANINGS = {
     "llm_prices_guessed": "A model or a tier that was called in the last week has a guessed price.",
     "logins_failing": "Three logins failed in a row, or one for a wrong tenant, issuer or secret.",
     "llm_prices_missing": "A model that was called, or needed as a fallback, in the last week has no price.",
+    "mcp_approval_unmatched": "A policy with an approval names a tool that its server lacks.",
     "mcp_tools_withheld": "A server with pinned tools has unreviewed definitions.",
     "member_missing": "A node has gone without leaving, or cannot join.",
     "memory_over_limit": "Requests with a body over 16 KiB may get 503.",

@@ -37,9 +37,11 @@ class AgentServers {
                                                                           const AgentGrant& grant) = 0;
   // Of the sessions that agents have with them on this node. From any thread.
   virtual state::StoreUse session_use() const = 0;
-  // Lists the tools of the stdio servers, or of all that need no user, so that the status knows of them before
-  // an agent has come. It takes a few seconds at most. On any loop.
+  // Lists the tools of the stdio servers, or of all that need no user, so that the status knows of them
+  // before an agent has come. It takes a few seconds at most. On any loop.
   virtual runtime::Task<void> try_servers(runtime::Loop& here, bool stdio_alone) = 0;
+  // Of the configuration, by what the servers have listed. From any thread.
+  virtual void add_warnings(metrics::Warnings& out) const = 0;
 };
 
 }  // namespace kith::gateway

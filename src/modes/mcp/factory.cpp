@@ -12,11 +12,36 @@
 #include "modes/mcp/approvals/desk.h"
 #include "modes/mcp/endpoint.h"
 #include "modes/mcp/server_trial.h"
+#include "modes/mcp/tool_names.h"
 
 namespace kith::modes::mcp {
 namespace {
 
 constexpr size_t kMaxSessionsShown = 100;  // of one user
+constexpr metrics::WarningKind kApprovalUnmatched{
+    "mcp_approval_unmatched", metrics::Severity::warning,
+    "Correct the tool's name in the app's policies, and run kith reload."};
+
+// None while no list is known.
+Strings last_listed_tools(const App& app) {
+  if (const ApiPtr api = app.api()) return api->tools;
+  Strings tools;
+  if (const auto listed = app.state->mirrored(MonoTime::min()))
+    for (const auto& tool : *listed) tools.push_back(tool.first);
+  return tools;
+}
+
+// A slip in such a name leaves the tool to a later policy, which may allow it without an approval.
+void warn_of_unmatched_approvals(const App& app, metrics::Warnings& out) {
+  const Strings tools = app.settings.may_need_approval() ? last_listed_tools(app) : Strings();
+  if (tools.empty()) return;
+  // A server may show each user other tools.
+  const auto was_seen = [&app](std::string_view name) { return app.state->seen_tools.has(name); };
+  for (const std::string& problem :
+       find_unmatched_approvals(app.settings, app.prefix, app.api().get(), tools, was_seen))
+    out.push_back(
+        {kApprovalUnmatched, "an approval guards nothing, since the app " + app.name + " " + problem});
+}
 
 bool is_reached_with(const Provider& provider, const App& app, const Strings& audiences) {
   const auto reaches = [&](const auto& endpoint) { return is_reached_with(*endpoint, app, audiences); };
@@ -125,6 +150,10 @@ class McpFactory final : public gateway::ModeFactory, public gateway::AgentServe
     // The status of other nodes does not depend on a worker.
     if (stdio_alone && std::ranges::none_of(provider_->proxies, is_stdio)) co_return;
     co_await mcp::try_servers(*state_, here, stdio_alone);
+  }
+
+  void add_warnings(metrics::Warnings& out) const override {
+    for (const App& app : provider_->apps) warn_of_unmatched_approvals(app, out);
   }
 
   json::object status() const override {

@@ -48,7 +48,9 @@ class KnownTools {
       if (others_[i].match(patterns, own_[i])) return own_[i];
     return "";
   }
-  std::string no_such_tool(const std::string& name) const { return "the document " + has_no_tool(name, own_); }
+  std::string no_such_tool(const std::string& name) const {
+    return "the document " + has_no_tool(name, own_);
+  }
 
  private:
   Strings own_;
@@ -216,6 +218,26 @@ std::vector<NameProblem> find_name_problems(const ServerSettings& settings, cons
     check_own(config::item("tools", i), settings.tools[i].name);
   for (size_t i = 0; i < settings.outbound.tools.size(); ++i)
     check_own(config::item("authorization.outbound.tokenExchange.tools", i), settings.outbound.tools[i].tool);
+  return problems;
+}
+
+Strings find_unmatched_approvals(const ServerSettings& settings, const std::string& prefix, const Api* api,
+                                 const Strings& tools,
+                                 const std::function<bool(std::string_view)>& was_seen) {
+  const auto names_a_tool = [&](const std::string& pattern) {
+    return was_seen(pattern) || std::ranges::any_of(tools, [&](const std::string& own) {
+             return matches_pattern(pattern, own) ||
+                    other_tool_names(settings, prefix, api, own).match({pattern}, own);
+           });
+  };
+  Strings problems;
+  for (const PolicyConfig& policy : settings.policies) {
+    if (!policy.approval) continue;
+    Strings unmatched = policy.tools;
+    if (std::erase_if(unmatched, names_a_tool) > 0)
+      std::erase_if(unmatched, [](const std::string& one) { return one.find('*') != std::string::npos; });
+    for (const std::string& pattern : unmatched) problems.push_back(has_no_tool(pattern, tools));
+  }
   return problems;
 }
 

@@ -2,6 +2,7 @@
 // its operationId as the document writes it. People write any of them into a policy or a limit.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -33,5 +34,10 @@ struct NameProblem {
 // Names in the app's policies, limits and settings of tools that do less than they seem to.
 std::vector<NameProblem> find_name_problems(const ServerSettings& settings, const std::string& prefix,
                                             const Api* api);
+
+// The names in policies with an approval that are of none of the tools, each as "has no tool ...". A pattern
+// may be meant for tools to come, so it counts only where its policy names no tool at all.
+Strings find_unmatched_approvals(const ServerSettings& settings, const std::string& prefix, const Api* api,
+                                 const Strings& tools, const std::function<bool(std::string_view)>& was_seen);
 
 }  // namespace kith::modes::mcp

@@ -153,7 +153,7 @@ class FirstSetup {
     if (!options_.starts) {
       print_how_to_start();
     } else if (started) {
-      started = start_node(shell_, source, [&] { return put_file_in_force(source); });
+      started = start_node(shell_, source, [&] { return prepare_node(source); });
     }
     if (!started) shell_.out << "The files are written. These steps remain for when Kith runs.\n";
     print_next_steps(options_.starts && started);
@@ -261,6 +261,15 @@ class FirstSetup {
       return Error(Code::conflict, "the node runs, but the former revision still overrides the new file");
     revision_.reset();
     return {};
+  }
+
+  Result<void> prepare_node(const SourceOptions& source) {
+    KITH_TRY_VOID(put_file_in_force(source));
+    if (!plan_.has_unchecked_approvals) return {};
+    const Config config = load_from_sources(source, shell_.around, nullptr).config;
+    Result<void> checked = check_approved_tools(shell_, config.control.socket);
+    if (!checked) KITH_TRY_VOID(stop_node(shell_, config));
+    return checked;
   }
 
   // Only its owner may read the copy, since somebody may have put secrets into the file.

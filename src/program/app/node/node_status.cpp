@@ -207,6 +207,8 @@ metrics::Warnings NodeReports::warnings(const metrics::Samples& samples) {
   warn_of_slips(node_.running, found);
   warn_of_metrics(samples, node_.running, node_.ports.loop.wall_now(), found);
   explain_stdio_failures(*node_.routes, found);
+  for (const gateway::App& app : node_.routes->apps)
+    if (const gateway::AgentServers* servers = app.mode->agent_servers()) servers->add_warnings(found);
   return found;
 }
 
@@ -231,7 +233,8 @@ Result<std::unique_ptr<telemetry::Exporter>> NodeReports::make_exporter(Log log)
 }
 
 void NodeReports::serve(admin::RouteTable& table) {
-  table.on("GET /v1/status", [this](const admin::ControlRequest& request) { return status(std::string(request.get("try"))); });
+  table.on("GET /v1/status",
+           [this](const admin::ControlRequest& request) { return status(std::string(request.get("try"))); });
   table.on("GET /v1/debug", [this](const admin::ControlRequest&) { return diagnostics(); });
 }
 

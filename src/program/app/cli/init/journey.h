@@ -39,7 +39,8 @@ struct InitPlan {
   std::vector<File> other_files;  // beside the configuration
   // Those of them that are copies: the name in the blocks, and the path of the original.
   std::map<std::string, std::string> copied_files;
-  std::vector<std::string> apis;  // the apps whose documents name all their tools
+  std::vector<std::string> apis;         // the apps whose documents name all their tools
+  bool has_unchecked_approvals = false;  // for tools that only their server can name
 
   std::string before_start;  // paragraphs that are printed, each after an empty line
   // Commands that are printed with the -c that they need, each under its sentence.

@@ -3,6 +3,7 @@
 #include <cctype>
 #include <filesystem>
 
+#include "app/cli/cli_table.h"
 #include "app/cli/config_folder.h"
 #include "app/cli/init/gateways.h"
 #include "base/text.h"
@@ -20,10 +21,11 @@ constexpr InitFlag kStdioFlag{"--stdio",
                               "A stdio server, such as time=uvx mcp-server-time", true};
 constexpr InitFlag kMcpFlag{"--mcp", "Offer the tools of an MCP server, as NAME=URL; may be repeated",
                             "An MCP server, such as ledger=http://ledger.internal:8080/mcp", true};
-constexpr InitFlag kApiFlag{"--api",
-                            "Offer a REST API as tools, as NAME=OPENAPI_DOCUMENT[,BASE_URL], with any key from "
-                            "NAME_API_KEY or standard input; may be repeated",
-                            "A REST API, such as shop=openapi.yaml,http://127.0.0.1:8000", true};
+constexpr InitFlag kApiFlag{
+    "--api",
+    "Offer a REST API as tools, as NAME=OPENAPI_DOCUMENT[,BASE_URL], with any key from "
+    "NAME_API_KEY or standard input; may be repeated",
+    "A REST API, such as shop=openapi.yaml,http://127.0.0.1:8000", true};
 constexpr InitFlag kApproveFlag{
     "--approve", "Have the agent's user approve a tool, as NAME.TOOL[:ARGUMENT>NUMBER]; may be repeated",
     "A call that its user approves, such as shop.pay:amount>1000", true};
@@ -107,7 +109,8 @@ class ToolsPlanner {
       }
       const std::string& header = server.security->key_header;
       server.credential =
-          (header.empty() ? "bearerToken: <" : "header: " + yaml_quoted(header) + ", value: <") + secret + ">";
+          (header.empty() ? "bearerToken: <" : "header: " + yaml_quoted(header) + ", value: <") + secret +
+          ">";
     }
     return {};
   }
@@ -122,6 +125,7 @@ class ToolsPlanner {
     const auto server = std::ranges::find(servers_, name, &Server::name);
     if (server == servers_.end()) return unexpected_value(name, "the name of one of the servers or APIs");
     if (!server->approved_tools.insert(tool).second) return unexpected_value(call, "each tool once");
+    if (std::ranges::count(plan_.apis, name) == 0) plan_.has_unchecked_approvals = true;
     server->policies += "\n      { tools: [" + yaml_quoted(tool) + "], approval: ";
     if (call == value) {
       server->policies += "user },";
@@ -250,11 +254,28 @@ Result<ToolApps> plan_tools(Interview& interview, FirstSecrets& secrets, InitPla
   plan.before_start += "\nAgents connect to " + plan.url +
                        "/mcp. Everybody who can sign in may call every tool.\n"
                        "To allow less, change `allow` and the policies in the file.\n";
+  if (plan.has_unchecked_approvals)
+    plan.before_start +=
+        "Once a server has listed its tools, `kith status` warns if it lacks one of --approve.\n";
   if (tools.needs_bridge()) KITH_TRY_VOID(plan_bridge(tools, secrets, plan));
   return ToolApps([tools, &interview, &secrets]() mutable -> Result<std::string> {
     KITH_TRY_VOID(tools.add_api_keys(interview, secrets));
     return tools.apps();
   });
+}
+
+Result<void> check_approved_tools(Shell& shell, const std::string& socket) {
+  const Result<ControlAnswer> status = shell.ask_node(socket, "GET", "/v1/status?try=all", 30s);
+  if (!status) return {};  // the start reports a node that does not respond
+  std::string problems;
+  for (const json::object& warning : objects_in(array_at(status->body, "warning_details")))
+    if (find_string(warning, "code") == "mcp_approval_unmatched")
+      problems += "--approve: " + printable(find_string(warning, "message"), 1200) + "\n";
+  if (problems.empty()) return {};
+  return Error(Code::invalid,
+               problems +
+                   "Kith does not run, since agents would need no approval. Correct --approve, and repeat "
+                   "the command with --force.");
 }
 
 }  // namespace kith::app
