@@ -1,8 +1,11 @@
 """The pages of docs/start work word for word, with only the ports changed, and print what they show."""
 
 import json
+import os
+import pathlib
 import random
 import re
+import signal
 import socket
 import types
 import urllib.parse
@@ -16,6 +19,10 @@ from harness.process import wait_until
 from harness.terminal import Terminal
 from harness.testing import program, seen_headers
 from tutorial import ROOT, TutorialTest, is_free
+
+
+def parent_of(pid):
+    return int(re.search(r"PPid:\s*(\d+)", pathlib.Path(f"/proc/{pid}/status").read_text())[1])
 
 
 class QuickStarts(TutorialTest):
@@ -105,7 +112,7 @@ class QuickStarts(TutorialTest):
             self.assertRegex(printed, rf"(?s){port}.* in use.*{what} did not start.*status 1")
             self.assertTrue(is_free(9900) and is_free(8811))
         self.assertIn("runs in the background", self.type("kith start\n"))
-        self.assertRegex(self.type("kith start\n"), "(?s)runs already.*bridge anew, run `kith stop`")
+        self.assertIn("runs already", self.type("kith start\n"))
         self.type("kith restart\n")
         self.assertFalse(is_free(8811))
         self.assertIn("stopped the node", self.type(init + "\n"))
@@ -142,6 +149,20 @@ class QuickStarts(TutorialTest):
         wait_until(lambda: "demo_count" in tools(), 60, "the tools of the corrected server")
         self.assertRegex(self.type("kith stop 2>&1\n"), "(?s)stopped.*Browser sessions .* have ended")
         wait_until(lambda: is_free(8811) and not bridge.running(), 60, "the bridge to end with the node")
+
+    def test_a_bridge_that_has_ended_needs_attention_and_is_started_anew(self):
+        self.take_usual_ports()
+        self.enter_empty_folder()
+        bridge = Bridge(self.run_, program())
+        self.type(f"kith init --url http://localhost:{self.run_.ports.next()} --stdio 'demo={bridge.mock()}' --start\n")
+        for command in ("start", "restart"):
+            os.kill(parent_of(parent_of(bridge.started()[-1])), signal.SIGTERM)  # a keeper is between the two
+            wait_until(lambda: is_free(8811), 60, "the bridge to end")
+            self.assertRegex(self.type("kith status\n"), "Does kith bridge run.*\n.*Run kith start")
+            self.assertIn("is started anew", self.type(f"kith {command}\n"))
+            self.assertIn("Nothing needs attention.", self.type("kith status\n"))
+        self.type("kith stop\n")
+        wait_until(lambda: is_free(8811), 60, "the bridge to end with the node")
 
     def test_an_approval_for_a_tool_that_the_server_lacks_is_refused(self):
         self.take_usual_ports()

@@ -108,8 +108,8 @@ void Daemon::terminate() {
 }
 
 // Unlike its id, a process's descriptor never comes to name another process (pidfd_open(2)).
-Result<void> Daemon::end_with(const Daemon& other) const {
-  const Fd watched(static_cast<int>(::syscall(SYS_pidfd_open, other.pid_, 0)));
+Result<void> Daemon::end_with(pid_t other) const {
+  const Fd watched(static_cast<int>(::syscall(SYS_pidfd_open, other, 0)));
   const Fd own(static_cast<int>(::syscall(SYS_pidfd_open, pid_, 0)));
   const pid_t watcher = watched.get() < 0 || own.get() < 0 ? -1 : ::fork();
   if (watcher < 0) return system_error(errno, "watching a process");

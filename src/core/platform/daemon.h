@@ -24,12 +24,13 @@ class Daemon {
   // The caller has no other threads. A program that cannot be executed says so in the log, and exits.
   static Result<Daemon> start(Options options);
 
+  pid_t pid() const { return pid_; }
   bool is_running();
   // The last few kilobytes of what it has written.
   std::string output() const;
   void terminate();  // SIGTERM
   // Leaves a small process behind, which terminates this program once the other one has ended.
-  Result<void> end_with(const Daemon& other) const;
+  Result<void> end_with(pid_t other) const;
 
  private:
   Daemon(pid_t pid, std::string log, off_t log_start)

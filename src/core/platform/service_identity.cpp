@@ -72,6 +72,12 @@ bool is_started_by_own_program() {
   return entries_in(parent + "/task").size() > 1 && name_of_process(parent) == name_of_process("/proc/self");
 }
 
+std::optional<ServerIds> ids_of_server(const std::string& socket) {
+  const std::optional<ServerProcess> server = find_server(socket);
+  if (!server) return std::nullopt;
+  return ServerIds{server->ids.pid, server->ids.uid == ::geteuid()};
+}
+
 bool become_like_server(const std::string& socket) {
   const std::optional<ServerProcess> server = find_server(socket);
   if (!server) return false;

@@ -284,6 +284,7 @@ int NodeCommands::restart() {
     shell_.out << "restarted, and " << printable(status, 40) << '\n';
     if (health.contains("version"))  // release 0.1.0 does not say
       shell_.out << "kith " << cell(health, "version") << " (commit " << cell(health, "commit") << ")\n";
+    if (options_.socket.empty()) revive_stdio_bridge(shell_, source_, socket().value_or(""));
     if (status != "wrong_configuration" || options_.is_forced) return kDone;
     shell_.err << "warning: the node serves nobody; kith status has the reason\n";
     const json::object shown = ask("GET", "/v1/status").value_or(json::object());

@@ -21,6 +21,7 @@
 #include "platform/environment.h"
 #include "platform/handover.h"
 #include "platform/runtime.h"
+#include "platform/service_identity.h"
 #include "platform/system_disk.h"
 #include "runtime/scope.h"
 
@@ -131,6 +132,16 @@ class NodeStarter {
     return is_run_by_systemd(shell_, file_) ? start_units() : start_in_background();
   }
 
+  // Its log shows that `kith start` has run the bridge. Another one may be meant to have another user.
+  Result<void> revive_own_bridge(const std::string& socket) {
+    socket_ = socket;
+    const std::string file = bridge_file();
+    if (file.empty() || is_run_by_systemd(shell_, file_) ||
+        !shell_.files.exists(daemon_options("bridge", file, "kith-bridge").log) || !has_bridge_ended())
+      return {};
+    return revive_bridge();
+  }
+
  private:
   // "" if no node responds.
   std::string health() const {
@@ -169,15 +180,29 @@ class NodeStarter {
     return shell_.files.exists(file) ? file : "";
   }
 
+  bool has_bridge_ended() const {
+    const Result<std::string> text = shell_.files.read(bridge_file());
+    return text && has_stdio_bridge_ended(*text);
+  }
+
+  Result<void> revive_bridge() {
+    const std::optional<platform::ServerIds> node = platform::ids_of_server(socket_);
+    // Outside /etc/kith the servers run as whoever starts them, so sudo must not make them root's.
+    if (!node || node->process == 0 || !(is_system_ || node->is_own_user))
+      return Error(Code::conflict,
+                   "the stdio bridge has ended: run `kith start" + option_ + "` as the node's user");
+    shell_.out << "The stdio bridge has ended, and is started anew.\n" << std::flush;
+    return start_bridge(node->process);
+  }
+
   Result<void> attend_to_running_node() {
     shell_.out << "Kith runs already. `kith restart" << option_ << "` restarts it.\n";
     if (bridge_file().empty()) return finish_start();
     if (is_run_by_systemd(shell_, file_)) {
       for (const char* verb : {"enable", "start"}) KITH_TRY_VOID(run_systemctl(verb, "kith-bridge"));
       warn_of_stdio_servers(bridge_file());
-    } else {
-      shell_.out << "To start its stdio bridge anew, run `kith stop" << option_ << "` and `kith start"
-                 << option_ << "`.\n";
+    } else if (has_bridge_ended()) {
+      KITH_TRY_VOID(revive_bridge());
     }
     return finish_start();
   }
@@ -226,7 +251,7 @@ class NodeStarter {
     KITH_TRY(platform::Daemon node, platform::Daemon::start(options));
     comes_true_in_time([&] { return !node.is_running() || has_started(); });
     if (!node.is_running()) return failure_of("the node", node);
-    if (Result<void> started = start_bridge(node); !started) {
+    if (Result<void> started = start_bridge(node.pid()); !started) {
       node.terminate();
       comes_true_in_time([&] { return !node.is_running(); });
       return started;
@@ -237,7 +262,7 @@ class NodeStarter {
     return {};
   }
 
-  Result<void> start_bridge(const platform::Daemon& node) {
+  Result<void> start_bridge(pid_t node) {
     const std::string file = bridge_file();
     if (file.empty()) return {};
     if (!is_trusted_file(file, shell_.around)) {
@@ -248,8 +273,7 @@ class NodeStarter {
     if (would_stay_root(options)) {
       shell_.err << "warning: the stdio servers are not started, since they would run as root. To start them "
                     "as a user of their own, run:\n  "
-                 << command_to_add_user(options.user) << "\n  kith stop" << option_ << " && kith start"
-                 << option_ << '\n';
+                 << command_to_add_user(options.user) << "\n  kith start" << option_ << '\n';
       return {};
     }
     KITH_TRY(platform::Daemon bridge, platform::Daemon::start(options));
@@ -294,6 +318,17 @@ class NodeStarter {
   std::string socket_;
 };
 
+Result<SourceOptions> with_named_file(const Shell& shell, const SourceOptions& source) {
+  SourceOptions named = source;
+  KITH_TRY(named.config, choose_config(source, shell.around));
+  if (named.config.empty() || named.config == "-")
+    return Error(Code::invalid, "a node without a configuration file needs `kith run`");
+  std::error_code ignored;
+  if (is_in_system_folder(named.config))
+    named.config = std::filesystem::weakly_canonical(named.config, ignored).string();
+  return named;
+}
+
 }  // namespace
 
 bool is_run_by_systemd(const Shell& shell, const std::string& file) {
@@ -328,14 +363,15 @@ Result<void> stop_node(Shell& shell, const Config& config) {
   return {};
 }
 
+void revive_stdio_bridge(Shell& shell, const SourceOptions& source, const std::string& socket) {
+  Result<SourceOptions> named = with_named_file(shell, source);
+  if (!named) return;
+  const Result<void> revived = NodeStarter(shell, *std::move(named), nullptr).revive_own_bridge(socket);
+  if (!revived) shell.err << "warning: " << revived.error().message() << '\n';
+}
+
 Result<void> start_node(Shell& shell, const SourceOptions& source, std::function<Result<void>()> prepare) {
-  SourceOptions named = source;
-  KITH_TRY(named.config, choose_config(source, shell.around));
-  if (named.config.empty() || named.config == "-")
-    return Error(Code::invalid, "a node without a configuration file needs `kith run`");
-  std::error_code ignored;
-  if (is_in_system_folder(named.config))
-    named.config = std::filesystem::weakly_canonical(named.config, ignored).string();
+  KITH_TRY(SourceOptions named, with_named_file(shell, source));
   shell.out << std::flush;
   return NodeStarter(shell, std::move(named), std::move(prepare)).run();
 }

@@ -20,6 +20,10 @@ bool is_state_in_use(const std::string& state_path);
 // Stops the node that runs with this configuration, if one does, and waits until it is gone.
 Result<void> stop_node(Shell& shell, const Config& config);
 
+// Starts the bridge of a running node anew if `kith start` has started it and it has ended. A failure is
+// printed as a warning.
+void revive_stdio_bridge(Shell& shell, const SourceOptions& source, const std::string& socket);
+
 // Starts the node unless it runs, and its stdio bridge if it has a file for one. Returns once the node
 // serves. prepare: is called once the node takes commands, whether it serves or not; may be empty.
 Result<void> start_node(Shell& shell, const SourceOptions& source,

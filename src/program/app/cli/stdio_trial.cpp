@@ -51,7 +51,32 @@ runtime::Task<void> try_stdio_server(StdioTrial& trial, http::Url url) {
   if (--trial.open_count == 0) trial.threads.stop();
 }
 
+runtime::Task<void> knock_at_bridge(platform::Runtime& threads, http::Client& client, bool& is_refused) {
+  http::ClientRequest request;
+  request.url = *http::parse_url(gateway::stdio_bridge_origin() + "/");
+  request.head.method = "GET";
+  request.head.headers.add_named("Origin", "null");  // refused before the bridge would log a wrong token
+  request.total_timeout = kStdioTrialTime;
+  std::string no_body;
+  const Result<http::Client::Whole> response =
+      co_await client.fetch(std::move(request), std::move(no_body), kMaxStdioTrialBytes);
+  is_refused = !response && response.error().code() == Code::refused;
+  threads.stop();
+}
+
 }  // namespace
+
+bool has_stdio_bridge_ended(std::string_view bridge_file_text) {
+  config::Problems ignored;
+  if (config::parse_yaml(bridge_file_text, "", ignored).root.find("address") != nullptr) return false;
+  platform::Runtime threads(0);
+  const auto client = http::make_client(threads.control_ports(), {});
+  bool is_refused = false;
+  runtime::Scope scope;
+  threads.control().post([&] { scope.spawn(knock_at_bridge(threads, *client, is_refused)); });
+  threads.control().run();
+  return is_refused;
+}
 
 std::vector<std::string> try_stdio_servers(std::string_view bridge_file_text, const crypto::Secret& token) {
   config::Problems ignored;  // the bridge reports them

@@ -14,4 +14,7 @@ namespace kith::app {
 // A bridge with an address of its own is not asked, since that need not be this machine's.
 std::vector<std::string> try_stdio_servers(std::string_view bridge_file_text, const crypto::Secret& token);
 
+// False also for a bridge with an address of its own.
+bool has_stdio_bridge_ended(std::string_view bridge_file_text);
+
 }  // namespace kith::app
