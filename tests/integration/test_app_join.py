@@ -477,14 +477,46 @@ class FileOfOneNode(Growing):
         self.assertRegex(done.stderr, rf"\n{re.escape(str(file))}:\d+:\d+: error: not YAML")
 
     def test_undoing_a_refused_edit_is_no_edit(self):
-        for is_carried_over in (False, True):
+        for restarts in (False, True):
             self.assertEqual(self.reload(self.original + self.HR).returncode, 1)
-            if is_carried_over:
-                self.add_to_revision(self.HR)
+            if restarts:
+                self.kith("first", "restart")
             done = self.reload(self.original)
             self.assertEqual((done.returncode, done.stderr), (0, ""))
             self.assertIn("are undone, and the cluster's version stays in force", done.stdout)
             self.assertEqual(self.warnings("first"), {})
+
+    def assert_removal_is_refused(self):
+        """Of HR, which runs, from the file."""
+        done = self.reload(self.original)
+        self.assertEqual(done.returncode, 1, done.stdout)
+        self.assertIn("config_file_overridden", self.warnings("first"))
+        self.kith("first", "restart")
+        self.assertIn("config_file_overridden", self.warnings("first"))
+        self.assertEqual(self.reload(self.original + self.HR).returncode, 0)
+        self.assertNotIn("config_file_overridden", self.warnings("first"))
+
+    def apply_file_and_a_later_revision(self):
+        self.file("first").write_text(self.original + self.HR)
+        self.kith("first", "config", "apply", self.file("first"), "--base", 1)
+        self.kith("first", "reload")
+        self.add_to_revision(self.HR.replace("hr.", "books."))
+
+    def test_removing_an_app_that_was_applied_is_no_undo(self):
+        self.apply_file_and_a_later_revision()
+        self.assert_removal_is_refused()
+
+    def test_removing_an_app_that_another_nodes_file_lacks_is_no_undo(self):
+        self.join("second", self.token())
+        self.start("second")
+        self.wait_for_members("first", 2)
+        self.apply_file_and_a_later_revision()
+        self.assert_removal_is_refused()
+
+    def test_removing_an_app_that_was_carried_over_is_no_undo(self):
+        self.assertEqual(self.reload(self.original + self.HR).returncode, 1)
+        self.add_to_revision(self.HR)
+        self.assert_removal_is_refused()
 
     def test_a_file_may_catch_up_with_the_revision_but_not_go_back_unnoticed(self):
         books = self.HR.replace("hr.", "books.")

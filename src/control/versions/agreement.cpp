@@ -12,6 +12,7 @@
 #include "config/typing.h"
 #include "runtime/awaited.h"
 #include "storage/replicator.h"
+#include "versions/own_digest.h"
 #include "versions/pieces.h"
 
 namespace kith::versions {
@@ -72,8 +73,11 @@ runtime::Task<void> count_if_saved(runtime::Task<Result<void>> pushing, size_t& 
   if (saved) ++count;
 }
 
-// Nothing when they do not fit, since one that is missing would pass for an edit.
-std::string joined_digests(const std::set<std::string>& digests) {
+// Nothing when they do not fit, since one that is missing would pass for an edit. Those of single nodes
+// go first, since a node that finds none of its own goes by the others.
+std::string joined_digests(std::set<std::string> digests) {
+  if (digests.size() > ConfigVersion::kMaxFileDigests)
+    std::erase_if(digests, [](const std::string& one) { return one.starts_with(kOwnDigestSign); });
   std::string joined;
   for (const std::string& digest : digests)
     if (digest.size() == ConfigVersion::kFileDigestDigits) joined += digest;

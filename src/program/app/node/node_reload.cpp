@@ -70,7 +70,7 @@ std::string advice_to_run(std::string_view commands) {
 // version's is in neither list.
 struct IdleEdits {
   std::vector<std::string> refused;
-  std::vector<std::string> undone;  // back at a former value, which the version overrides too
+  std::vector<std::string> undone;  // back at what the file had when the version was applied
 };
 
 IdleEdits sort_edits(const std::vector<std::string>& edits, const ReloadingVersions::Overridden& before,
@@ -82,7 +82,7 @@ IdleEdits sort_edits(const std::vector<std::string>& edits, const ReloadingVersi
       return std::ranges::count(keys, key) > 0;
     };
     if (!is_among(after.differing)) continue;
-    const bool is_undone = after.knows_edits && is_among(before.differing) && !is_among(after.edited);
+    const bool is_undone = is_among(before.edited) && !is_among(after.edited);
     (is_undone ? idle.undone : idle.refused).push_back(path);
   }
   return idle;

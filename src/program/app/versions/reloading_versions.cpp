@@ -10,6 +10,7 @@
 #include "config/schema.h"
 #include "config/typing.h"
 #include "crypto/hash.h"
+#include "versions/own_digest.h"
 #include "versions/pieces.h"
 
 namespace kith::app {
@@ -56,10 +57,9 @@ bool has_digest(std::string_view digests, std::string_view digest) {
   return false;
 }
 
-bool was_in_a_file(const versions::Lineage& lineage, std::string_view digest) {
-  return std::ranges::any_of(lineage.history(), [digest](const versions::Lineage::Entry& entry) {
-    return has_digest(versions::ConfigVersion::of(*entry.row).file_digests, digest);
-  });
+// Says whose file it is: to go back to what another node's file has is an edit. text: "" for the node alone.
+std::string own_digest_of(const std::string& node, const std::string& text = "") {
+  return versions::kOwnDigestSign + file_digest_of(node + "\n" + text).substr(1);
 }
 
 }  // namespace
@@ -89,9 +89,12 @@ std::vector<std::string> ReloadingVersions::file_digests() const {
   const json::object shared = file_part_.value_or(json::object());
   // Never none, which is how a version says that it does not know the files.
   std::vector<std::string> digests(1, std::string(versions::ConfigVersion::kFileDigestDigits, '0'));
-  digests.reserve(2 * shared.size() + 1);
+  digests.reserve(3 * shared.size() + 2);
+  digests.push_back(own_digest_of(plane().node_id()));
   for (const auto& member : shared) {
-    digests.push_back(file_digest_of(member));
+    const std::string digest = file_digest_of(member);
+    digests.push_back(digest);
+    digests.push_back(own_digest_of(plane().node_id(), digest));
     digests.push_back(file_digest_of(std::string_view(member.key())));
   }
   return digests;
@@ -109,15 +112,13 @@ const ReloadingVersions::Overridden& ReloadingVersions::overridden() const {
       unpack_content(join_pieces(*version.content, plane().store().table()));
   const Result<json::object>& shared = file_part_;
   if (!content || !shared) return overridden_;
-  overridden_.knows_edits = !version.file_digests.empty();
-  // Going back to what a file had at an earlier version undoes an edit, unless that edit is what now runs.
+  // Only the running version is asked: what a file had at an earlier one may lack an edit that has run since.
+  const std::string& node = plane().node_id();
+  const bool knows_own_file = has_digest(version.file_digests, own_digest_of(node));
   const auto is_edited = [&](const json::key_value_pair& member) {
     const std::string digest = file_digest_of(member);
-    if (!overridden_.knows_edits || has_digest(version.file_digests, digest)) return false;
-    const auto* in_force = content->settings.find(member.key());
-    return (in_force != content->settings.end() &&
-            has_digest(version.file_digests, file_digest_of(*in_force))) ||
-           !was_in_a_file(lineage(), digest);
+    return !version.file_digests.empty() &&
+           !has_digest(version.file_digests, knows_own_file ? own_digest_of(node, digest) : digest);
   };
   for (const auto& member : *shared) {
     const json::value* in_force = find(content->settings, member.key());

@@ -27,9 +27,8 @@ class ReloadingVersions final : public versions::Versions {
   // The top-level keys of this node's file that the running version overrides with another value.
   struct Overridden {
     std::vector<std::string> all;
-    std::vector<std::string> edited;     // since that version was applied, and not undone
+    std::vector<std::string> edited;     // since that version was applied
     std::vector<std::string> differing;  // all, and those that only the version has
-    bool knows_edits = false;            // a version of an earlier release does not know the files
   };
   const Overridden& overridden() const;
   // When a reload has taken another text: its shared_part(), which takes too long to find on the loop.
