@@ -547,7 +547,7 @@ class Size(Growing):
         self.kith("second", "forget", name)
         self.assert_all_is_well(["first", "second"])
 
-    def test_a_forgotten_node_is_no_seed_of_old_or_new_members(self):
+    def test_a_forgotten_seed_is_not_missed_and_rejoins_with_an_empty_disk(self):
         def wait_until_nobody_is_missed(node):
             def missed():
                 return json.loads(self.kith(node, "members", "-o", "json"))["clusters"][0]["not_members"]
@@ -570,6 +570,7 @@ class Size(Growing):
         self.kith("third", "restart")
         for node in ("second", "third", "fourth"):
             wait_until_nobody_is_missed(node)
+        shutil.rmtree(self.run_.dir / "first/data")
         self.start("first")
         self.wait_for_members("second", 4)
 

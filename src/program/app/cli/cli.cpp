@@ -634,7 +634,7 @@ void declare_node_commands(CLI::App& app, const Declare& command, NodeOptions& o
                               "apply settings that need a restart",
                               [&] { return node.restart(); });
   restart->add_flag("--force", options.is_forced, "Restart or go back to an earlier release, whatever is lost");
-  CLI::App* forget = command(app, "forget", "Forget a node that is gone for good and stop dialing it",
+  CLI::App* forget = command(app, "forget", "Forget a node that is gone for good and stop waiting for it",
                              [&] { return node.forget(); });
   forget->add_option("node", options.node, "The node's id, a prefix of its id, or its name")->required();
   CLI::App* failover = command(app, "failover", "Make a member the leader, without a failed request",

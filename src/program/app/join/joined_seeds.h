@@ -1,16 +1,17 @@
 // The seeds of a node with a cluster file.
 //
 // Problem: `kith join` writes the members of that day as seeds, and a node cannot write its configuration.
-// Idea: the roster says who is gone for good, so the address of such a node counts as no seed. It counts
-// again once another node has it, or that one is back.
+// Idea: the roster says who is gone for good, so nobody misses the address of such a node. It is still
+// dialed, because the first node has no seeds, and with an empty disk cannot find the others.
 #pragma once
 
-#include <vector>
+#include <boost/json/object.hpp>
 
 #include "cluster/former_members.h"
 
 namespace kith::app {
 
-std::vector<Multiaddr> seeds_in_use(std::vector<Multiaddr> written, const cluster::FormerMembers& known);
+// Takes the silent addresses of forgotten nodes out of `not_members`. status: from cluster::status_of().
+void hide_forgotten_seeds(boost::json::object& status, const cluster::FormerMembers& known);
 
 }  // namespace kith::app

@@ -137,10 +137,15 @@ cluster::Standing NodeClusters::standing() const {
   return {};
 }
 
+json::object NodeClusters::status_of(const cluster::Cluster& joined) const {
+  json::object status = cluster::status_of(joined, loop_.now(), loop_.wall_now());
+  if (config_.has_cluster_file) hide_forgotten_seeds(status, joined.former_members());
+  return status;
+}
+
 json::array NodeClusters::statuses() const {
   json::array found;
-  for (const auto& cluster : all)
-    found.push_back(cluster::status_of(*cluster, loop_.now(), loop_.wall_now()));
+  for (const auto& cluster : all) found.push_back(status_of(*cluster));
   return found;
 }
 
@@ -160,9 +165,7 @@ std::vector<std::string> NodeClusters::reconfigure(const std::vector<cluster::Cl
     cluster::Cluster* running = find(entry.name);
     if (running == nullptr) continue;
     running->leadership().prefer_first_label(entry.failover.prefers_first_label);
-    cluster::ClusterConfig expected = entry;
-    if (config_.has_cluster_file) expected.seeds = seeds_in_use(entry.seeds, running->former_members());
-    running->reload_expectations(expected);
+    running->reload_expectations(entry);
     if (running->reload_admission(entry.admission))
       log_.info("admission reloaded", {{"cluster", entry.name}, {"banned", entry.admission.banned.size()}});
     auto reloaded = running->reload_keys(entry.psks);
@@ -176,20 +179,6 @@ std::vector<std::string> NodeClusters::reconfigure(const std::vector<cluster::Cl
     }
   }
   return refused;
-}
-
-void NodeClusters::follow_forgotten_seeds() {
-  if (!config_.has_cluster_file) return;
-  for (const cluster::ClusterConfig& entry : config_.clusters) {
-    cluster::Cluster* running = find(entry.name);
-    // A node that still looks for its cluster needs every way in.
-    if (running == nullptr || running->has_unmet_members()) continue;
-    std::vector<Multiaddr> seeds = seeds_in_use(entry.seeds, running->former_members());
-    if (seeds == running->config().seeds) continue;
-    cluster::ClusterConfig expected = running->config();
-    expected.seeds = std::move(seeds);
-    running->reload_expectations(expected);
-  }
 }
 
 void NodeClusters::start() {
@@ -257,8 +246,7 @@ void NodeClusters::collect(metrics::Samples& out) const {
 
 void NodeClusters::add_warnings(metrics::Warnings& out) const {
   for (const auto& joined : all) {
-    warn_of_members(without_false_alarms(*joined, cluster::status_of(*joined, loop_.now(), loop_.wall_now())),
-                    out);
+    warn_of_members(without_false_alarms(*joined, status_of(*joined)), out);
     warn_of_too_few_nodes(*joined, out);
     warn_of_clocks(*joined, out);
   }

@@ -16,11 +16,12 @@ struct NodeClusters final : part::Part {
 
   cluster::Cluster* find(const std::string& name) const;  // null: the node does not run it
   cluster::Standing standing() const;                     // from any thread
-  json::array statuses() const;                           // from cluster::status_of()
+  json::array statuses() const;                           // status_of() each
   std::string other_configurations() const;               // a sentence, or nothing
+  // cluster::status_of(), without the seeds that nobody misses.
+  json::object status_of(const cluster::Cluster& joined) const;
   // Takes the keys that reload. Returns what is refused, and why.
   std::vector<std::string> reconfigure(const std::vector<cluster::ClusterConfig>& fresh);
-  void follow_forgotten_seeds();  // see joined_seeds.h
 
   void start() override;
   part::Readiness readiness() const override;

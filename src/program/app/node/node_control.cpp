@@ -130,7 +130,7 @@ json::object counters_of(const NodeControl& node) {
 admin::ControlReply members(const NodeControl& node) {
   json::array clusters;
   for (size_t i = 0; i < node.clusters.all.size(); ++i) {
-    json::object status = cluster::status_of(*node.clusters.all[i], node.loop.now(), node.loop.wall_now());
+    json::object status = node.clusters.status_of(*node.clusters.all[i]);
     for (json::value& member : status["members"].as_array()) {
       const auto id = NodeId::from(*unhex(find_string(member.as_object(), "id")));
       const auto digest = node.clusters.digests[i]->of(*id);

@@ -60,8 +60,7 @@ void Node::serve_newcomers() {
       SizePart::Needs{.running = config_,
                       .cluster = only,
                       .path = folder_.is_held() ? folder_.path("size") : "",
-                      .expect = [&only](size_t count) { only.expect_nodes(count); },
-                      .tend_seeds = [this] { clusters_.follow_forgotten_seeds(); }},
+                      .expect = [&only](size_t count) { only.expect_nodes(count); }},
       ports, log_.named("cluster"));
   join_desk_ = std::make_shared<JoinDesk>(only, ports.entropy, log_.named("join"));
   join_desk_->serve(*control_);

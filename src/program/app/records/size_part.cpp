@@ -43,7 +43,6 @@ json::object SizePart::record() const {
 void SizePart::merge(const json::object& told) { take(std::max(size_, size_in(told))); }
 
 void SizePart::tick() {
-  needs_.tend_seeds();
   follow_edit();
   const uint64_t ready = needs_.cluster.services().homes().size();
   if (size_.count > 0 && ready > size_.count) take({.generation = size_.generation, .count = ready});

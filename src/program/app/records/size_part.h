@@ -17,7 +17,6 @@ class SizePart final : public SharedRecord {
     cluster::Peers& cluster;             // it has not started yet
     std::string path;                    // of the record; "": the node has no state folder
     std::function<void(size_t)> expect;  // gives the cluster the number
-    std::function<void()> tend_seeds;    // called at every tick, since they follow the members too
   };
   SizePart(Needs needs, runtime::Ports& ports, Log log);  // blocks
 
