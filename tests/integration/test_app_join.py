@@ -524,6 +524,19 @@ class FileOfOneNode(Growing):
         self.assertEqual(self.warnings("first"), {})
         self.assertEqual(self.reload(self.original).returncode, 1)
 
+    def test_a_file_of_the_same_stem_does_not_vouch_for_the_nodes_file(self):
+        file = self.file("first")
+        by_socket = ("--socket", file.with_suffix(".sock"))
+        for ending in (".new", ".yml"):
+            draft = file.with_suffix(ending)
+            draft.write_text(self.kith("first", "config", "get") + self.HR.replace("hr", ending[1:]))
+            self.assertEqual(self.run_kith("config", "apply", draft, *by_socket).returncode, 0)
+            self.assertEqual(list(file.parent.glob("*.base")), [])
+        self.assertEqual(self.run_kith("config", "apply", draft, "-c", draft, "--base", 3, *by_socket).returncode, 0)
+        done = self.run_kith("config", "apply", file, *by_socket)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("is older than version", done.stderr)
+
     def test_the_file_is_applied_again_while_nothing_else_was(self):
         file = self.file("first")
         self.kith("first", "config", "apply", file, "--base", 1)

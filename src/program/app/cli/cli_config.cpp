@@ -84,8 +84,8 @@ std::string with_file_name(std::string_view errors, const std::string& file) {
   return text;
 }
 
-// Whether a node runs from the file: any of a grown cluster, or the one that is asked, which the command
-// knows by its configuration or by its socket.
+// Whether a node runs from the file: the one that is asked, or any of a grown cluster. A socket and a cluster
+// file tell only the stem, which a draft such as kith.new shares, so NAME.yaml has them if it exists.
 bool is_file_of_a_node(const std::string& file, const std::string& config, const std::string& socket,
                        runtime::Files& files) {
   const std::string cluster_file = cluster_file_of(file);
@@ -94,8 +94,10 @@ bool is_file_of_a_node(const std::string& file, const std::string& config, const
     std::error_code failed;
     return std::filesystem::weakly_canonical(std::filesystem::absolute(name, failed), failed);
   };
-  return files.exists(cluster_file) || (socket.empty() ? path_of(file) == path_of(config)
-                                                       : path_of(default_socket(file)) == path_of(socket));
+  if (path_of(file) == path_of(config) && socket.empty()) return true;
+  const std::string usual = std::filesystem::path(file).replace_extension(".yaml").string();
+  if (path_of(file) != path_of(config) && usual != file && files.exists(usual)) return false;
+  return files.exists(cluster_file) || (!socket.empty() && path_of(default_socket(file)) == path_of(socket));
 }
 
 void note_base(Shell& shell, const std::string& file, const std::string& text) {

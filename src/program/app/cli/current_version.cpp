@@ -67,7 +67,9 @@ std::optional<std::string> text_with_version(const Config& of_file, const config
 }
 
 std::string base_file_of(const std::string& config_file) {
-  return std::filesystem::path(config_file).replace_extension(".base").string();
+  // kith.yml and kith.new must not share a note, or one would vouch for the other.
+  std::filesystem::path path(config_file);
+  return path.extension() == ".yaml" ? path.replace_extension(".base").string() : config_file + ".base";
 }
 
 std::string base_file_text(const json::object& history, uint64_t number) {
