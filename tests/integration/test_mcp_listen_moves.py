@@ -3,6 +3,7 @@
 from harness import mcp
 from harness.mcp_server import MODERN
 from harness.mock_provider import WELL_KNOWN
+from harness.process import wait_until
 from mcp_scene import GatewayTest
 
 REPORT = "file:///report"
@@ -46,3 +47,11 @@ class Moves(GatewayTest):
 
         self.reload(replace_issuer)
         self.assertEqual(stream.all()[-1]["result"]["resultType"], "complete")
+
+    def test_it_is_not_counted_again_by_a_rate_limit(self):
+        stream, more, former = self.listen(self.token()), self.server(), list(self.upstream.streams)
+        self.reload(lambda config: config["apps"].append(mcp.proxy_app("more", more.url)))
+        wait_until(lambda: more.streams, 20, "the stream of the new server")
+        wait_until(lambda: any(one not in former for one in self.upstream.streams), 20, "the next subscription")
+        self.upstream.broadcast("resources/updated", uri=REPORT)
+        self.assertEqual(stream.next().get("method"), "notifications/resources/updated")

@@ -442,7 +442,8 @@ Task<std::vector<Strings>> subscribed_resources(Feed& feed, const Strings& wante
     if (app == nullptr || target.name.empty()) continue;
     const Decision decision = co_await judge(call, *app, target);
     std::optional<int64_t> wait;
-    if (decision.allows()) wait = co_await take_limits(call, *app, target);
+    // A stream that moves has been counted when it began.
+    if (decision.allows() && !feed.has_head) wait = co_await take_limits(call, *app, target);
     CallOutcome outcome;
     outcome.decision = decision.allows() ? "allow" : "deny";
     outcome.reason = decision.reason;
