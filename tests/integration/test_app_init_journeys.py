@@ -488,7 +488,7 @@ class Tools(InFolder):
 
     def test_an_api_gets_its_key_in_the_header_that_its_document_names(self):
         self.secure({"type": "apiKey", "in": "header", "name": "X-Shop-Key"})
-        self.init(*GOOGLE, *self.API, typed=f"{SECRET}\nof the shop\n")
+        self.init(*GOOGLE, *self.API, SHOP_API_KEY="of the shop")
         self.assert_all_is_well()
         self.assertEqual((self.stored("google.secret"), self.stored("shop.api-key")), (SECRET, "of the shop"))
         self.assertIn('{ header: "X-Shop-Key", value: <shop.api-key> }', self.config.read_text())
@@ -497,6 +497,29 @@ class Tools(InFolder):
         self.assert_all_is_well()
         self.assertEqual(self.stored("my-shop.api-key"), "another")
         self.assertIn("{ bearerToken: <my-shop.api-key> }", self.config.read_text())
+
+    def test_the_key_of_an_api_is_read_from_a_terminal_and_not_from_a_pipe(self):
+        self.secure({"type": "http", "scheme": "bearer"})
+        self.assertIn("Set SHOP_API_KEY", self.init(*URL, *self.API, typed="kith start\n"))
+        self.assertNotIn("shop.api-key", self.secrets.read_text())
+        ours, theirs = pty.openpty()
+        self.addCleanup(os.close, ours)
+        self.addCleanup(os.close, theirs)
+        command = [program().resolve(), "init", "--force", *URL, *self.API]
+        child = subprocess.Popen(command, cwd=self.folder, stdin=theirs, stdout=theirs, stderr=theirs)
+        self.addCleanup(child.wait)
+        self.addCleanup(child.kill)
+        screen = bytearray()
+
+        def asks():
+            while select.select([ours], [], [], 0)[0]:
+                screen.extend(os.read(ours, 4096))
+            return b"(Enter for none): " in screen
+
+        wait_until(asks, 60, screen.decode)
+        os.write(ours, b"typed\n")
+        self.assertEqual(child.wait(60), 0)
+        self.assertEqual(self.stored("shop.api-key"), "typed")
 
     def test_an_api_without_the_credential_that_it_needs_draws_a_warning(self):
         for scheme in ({"type": "http", "scheme": "bearer"}, {"type": "oauth2"}):

@@ -27,8 +27,8 @@ const ModelsSetup* make_models_setup();
 const ModelsSetup* models_setup();
 
 std::vector<const InitFlag*> tool_flags();
-// Gets the keys of the APIs, and returns items of `apps`. It comes last, or an API would get a line of
-// standard input that is meant for another secret.
+// Gets the keys of the APIs, and returns items of `apps`. It comes last, so that the optional keys are
+// asked for after the secrets that are needed.
 using ToolApps = std::function<Result<std::string>()>;
 // Takes those flags. The arguments outlive the result.
 Result<ToolApps> plan_tools(Interview& interview, FirstSecrets& secrets, InitPlan& plan);

@@ -1,4 +1,6 @@
 // The journey Tools: agents reach servers and REST APIs through the MCP gateway (docs/start/tools.md).
+#include <unistd.h>
+
 #include <algorithm>
 #include <cctype>
 #include <filesystem>
@@ -24,7 +26,7 @@ constexpr InitFlag kMcpFlag{"--mcp", "Offer the tools of an MCP server, as NAME=
 constexpr InitFlag kApiFlag{
     "--api",
     "Offer a REST API as tools, as NAME=OPENAPI_DOCUMENT[,BASE_URL], with any key from "
-    "NAME_API_KEY or standard input; may be repeated",
+    "NAME_API_KEY or a terminal; may be repeated",
     "A REST API, such as shop=openapi.yaml,http://127.0.0.1:8000", true};
 constexpr InitFlag kApproveFlag{
     "--approve", "Have the agent's user approve a tool, as NAME.TOOL[:ARGUMENT>NUMBER]; may be repeated",
@@ -94,13 +96,15 @@ class ToolsPlanner {
 
   // Without a key the configuration's own check warns.
   Result<void> add_api_keys(Interview& interview, FirstSecrets& secrets) {
+    // The key is optional, so the next line of a pipe may be anything, such as the rest of a script.
+    const bool may_ask = ::isatty(STDIN_FILENO) == 1;
     for (Server& server : servers_) {
       if (!server.security || !server.security->is_one_key) continue;
       std::string variable = server.name + "_API_KEY";
       for (char& c : variable) c = c == '-' ? '_' : static_cast<char>(std::toupper(c));
       const std::string secret = secret_of_key_variable(variable);
       KITH_TRY(const std::string key, interview.api_key("API key of " + server.name + " (Enter for none)",
-                                                        variable, secrets.has(secret)));
+                                                        variable, secrets.has(secret) || !may_ask));
       if (!key.empty()) KITH_TRY_VOID(secrets.add(secret, key));
       if (!secrets.has(secret)) {
         plan_.before_start += "\nThe API " + server.name + " has no key. Set " + variable +
