@@ -3,6 +3,7 @@
 import json
 import subprocess
 
+from harness.bridge import Bridge
 from harness.testing import ProcessTest, program
 from harness.tiers import slow
 from package.deb import default_configuration
@@ -61,6 +62,16 @@ class Packaged(ProcessTest):
         self.assertRegex(printed, "(?s)stopped the node.*as a service.* is up .*Does kith bridge run.*kith.yaml exists")
         asked = (self.run_.dir / "asked").read_text().splitlines()
         self.assertEqual(asked, ["enable kith", "restart kith", "enable kith-bridge", "restart kith-bridge"])
+
+    def test_a_refused_approval_leaves_no_unit_enabled(self):
+        mock = Bridge(self.run_, program()).mock()
+        bridge = """echo '[ "$*" != "restart kith-bridge" ] || {
+kith bridge /etc/kith-bridge/bridge.yaml > bridge.log 2>&1 &
+until grep -qs listening bridge.log; do sleep 0.1; done; }' >> /run/bin/systemctl"""
+        init = f"kith init --url http://localhost:8080 --stdio 'demo={mock}' --approve demo.cuont --start"
+        self.assertIn("has no tool cuont", self.play(f"{SYSTEMD}{bridge}\n! {init}"))
+        asked = (self.run_.dir / "asked").read_text().splitlines()
+        self.assertEqual(asked[-4:], ["disable kith", "stop kith", "disable kith-bridge", "stop kith-bridge"])
 
     def test_a_start_names_the_provider_whose_models_are_unknown(self):
         models = "--models lab=compatible,http://127.0.0.1:9 --models stand-in --budget 5"

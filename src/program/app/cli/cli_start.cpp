@@ -162,8 +162,25 @@ class NodeStarter {
     return !has_ended;
   }
 
+  // Or the next boot would serve the file that was refused. `kith start` enables the units again.
+  void disable_units() const {
+    for (const std::string& unit : unit_names())
+      for (const char* verb : {"disable", "stop"})
+        if (const Result<void> done = run_systemctl(verb, unit); !done)
+          shell_.err << "warning: " << done.error().message() << '\n';
+  }
+
+  std::vector<std::string> unit_names() const {
+    std::vector<std::string> units{"kith"};
+    if (shell_.files.exists(kSystemBridgeFile)) units.emplace_back("kith-bridge");
+    return units;
+  }
+
   Result<void> finish_start() const {
-    if (prepare_ && has_started()) KITH_TRY_VOID(prepare_());
+    if (Result<void> prepared = prepare_ && has_started() ? prepare_() : Result<void>(); !prepared) {
+      if (prepared.error().code() == Code::invalid && is_run_by_systemd(shell_, file_)) disable_units();
+      return prepared;
+    }
     const auto serves = [this] {
       const std::string status = health();
       return status == "up" || status == "standby";
@@ -208,8 +225,7 @@ class NodeStarter {
   }
 
   Result<void> start_units() {
-    std::vector<std::string> units{"kith"};
-    if (shell_.files.exists(kSystemBridgeFile)) units.emplace_back("kith-bridge");
+    const std::vector<std::string> units = unit_names();
     for (const std::string& unit : units)
       for (const char* verb : {"enable", "restart"}) KITH_TRY_VOID(run_systemctl(verb, unit));
     comes_true_in_time([this] { return has_started(); });
