@@ -175,6 +175,16 @@ class QuickStarts(TutorialTest):
         self.assertIn("mcp_approval_unmatched", self.type("kith start\nkith status\n"))
         self.assertIn("Nothing needs attention.", self.type(init + " demo.count\nkith status\n"))
 
+    def test_the_approvals_of_a_slow_server_are_said_to_be_unchecked_and_are_checked_later(self):
+        self.take_usual_ports()
+        folder, mock = self.enter_empty_folder(), Bridge(self.run_, program()).mock()
+        (folder / "slow.sh").write_text(f"until [ -e {folder}/ready ]; do sleep 0.1; done\nexec {mock}\n")
+        servers = f"--stdio 'slow=sh {folder}/slow.sh' --stdio 'other=sh {folder}/slow.sh'"
+        init = f"kith init --url http://localhost:{self.run_.ports.next()} {servers} --start"
+        self.assertIn("--approve is not checked for slow, whose", self.type(init + " --approve slow.cuont 2>&1\n"))
+        (folder / "ready").touch()
+        wait_until(lambda: "slow has no tool cuont" in self.type("kith status\n"), 60, "the warning")
+
     def test_the_shell_gives_a_node_only_the_provider_variables_that_its_file_needs(self):
         self.take_usual_ports()
         provider = ModelProvider(self.run_.ports.next())

@@ -521,6 +521,11 @@ class Tools(InFolder):
         self.assertEqual(child.wait(60), 0)
         self.assertEqual(self.stored("shop.api-key"), "typed")
 
+    def test_without_a_start_the_servers_whose_approvals_are_unchecked_are_named(self):
+        approvals = "--approve", "files.raed", "--approve", "shop.pay"
+        printed = self.init(*URL, *self.STDIO, "--stdio", "other=cat", *self.API, *approvals)
+        self.assertIn("--approve is not checked for files, whose", printed)
+
     def test_an_api_without_the_credential_that_it_needs_draws_a_warning(self):
         for scheme in ({"type": "http", "scheme": "bearer"}, {"type": "oauth2"}):
             self.secure(scheme)

@@ -98,6 +98,8 @@ json::object app_status(const App& app) {
   status["outbound"] = kOutbound[static_cast<size_t>(app.settings.outbound.type)];
   app.state->describe(status);
   if (const ApiPtr api = app.api()) status["tools"] = api->tools.size();
+  if (app.settings.may_need_approval() && last_listed_tools(app).empty())
+    status["approvals_unchecked"] = true;
   return status;
 }
 

@@ -250,6 +250,9 @@ runtime::Task<admin::ControlReply> NodeReports::status(std::string tried) {
   const metrics::Samples samples = co_await sample();
   admin::ControlReply reply;
   reply.body = summarize(samples);
+  for (const gateway::App& app : node_.routes->apps)
+    if (tried == "all" && app.mode->agent_servers() != nullptr)
+      reply.body["mcp_servers"] = app.mode->status()["apps"];
   if (!node_.sessions.is_elsewhere()) {
     const uint64_t live = co_await count_live_sessions();
     reply.body["sessions"] = live;

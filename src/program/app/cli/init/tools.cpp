@@ -8,6 +8,7 @@
 #include "app/cli/cli_table.h"
 #include "app/cli/config_folder.h"
 #include "app/cli/init/gateways.h"
+#include "base/in_words.h"
 #include "base/text.h"
 #include "config/yaml_json.h"
 #include "crypto/hash.h"
@@ -45,6 +46,12 @@ std::optional<gateway::ApiSecurity> security_of_document(Shell& shell, const std
   return gateway::find_api_security(document->get_object());
 }
 
+std::string unchecked_approvals_text(const std::vector<std::string>& servers) {
+  return "--approve is not checked for " + joined(servers, ", ") +
+         ", whose tools are not known yet. If a name is misspelled, the tool needs no approval.\n"
+         "`kith status` warns of that once the server has listed its tools.\n";
+}
+
 class ToolsPlanner {
  public:
   ToolsPlanner(Shell& shell, InitPlan& plan, std::string secrets_path)
@@ -52,6 +59,14 @@ class ToolsPlanner {
 
   bool is_empty() const { return servers_.empty(); }
   bool needs_bridge() const { return !commands_.empty(); }
+  // Those with an approval for a tool that only the running server can name.
+  std::vector<std::string> unchecked_servers() const {
+    std::vector<std::string> names;
+    for (const Server& server : servers_)
+      if (!server.approved_tools.empty() && std::ranges::count(plan_.apis, server.name) == 0)
+        names.push_back(server.name);
+    return names;
+  }
 
   Result<void> add_stdio(const std::string& value) {
     const auto [name, command] = cut_at(value, '=');
@@ -129,7 +144,6 @@ class ToolsPlanner {
     const auto server = std::ranges::find(servers_, name, &Server::name);
     if (server == servers_.end()) return unexpected_value(name, "the name of one of the servers or APIs");
     if (!server->approved_tools.insert(tool).second) return unexpected_value(call, "each tool once");
-    if (std::ranges::count(plan_.apis, name) == 0) plan_.has_unchecked_approvals = true;
     server->policies += "\n      { tools: [" + yaml_quoted(tool) + "], approval: ";
     if (call == value) {
       server->policies += "user },";
@@ -258,9 +272,9 @@ Result<ToolApps> plan_tools(Interview& interview, FirstSecrets& secrets, InitPla
   plan.before_start += "\nAgents connect to " + plan.url +
                        "/mcp. Everybody who can sign in may call every tool.\n"
                        "To allow less, change `allow` and the policies in the file.\n";
-  if (plan.has_unchecked_approvals)
-    plan.before_start +=
-        "Once a server has listed its tools, `kith status` warns if it lacks one of --approve.\n";
+  const std::vector<std::string> unchecked = tools.unchecked_servers();
+  plan.has_unchecked_approvals = !unchecked.empty();
+  if (plan.has_unchecked_approvals && !plan.starts) plan.before_start += unchecked_approvals_text(unchecked);
   if (tools.needs_bridge()) KITH_TRY_VOID(plan_bridge(tools, secrets, plan));
   return ToolApps([tools, &interview, &secrets]() mutable -> Result<std::string> {
     KITH_TRY_VOID(tools.add_api_keys(interview, secrets));
@@ -270,7 +284,14 @@ Result<ToolApps> plan_tools(Interview& interview, FirstSecrets& secrets, InitPla
 
 Result<void> check_approved_tools(Shell& shell, const std::string& socket) {
   const Result<ControlAnswer> status = shell.ask_node(socket, "GET", "/v1/status?try=all", 30s);
-  if (!status) return {};  // the start reports a node that does not respond
+  if (!status) {
+    shell.err << "warning: " << unchecked_approvals_text({"the servers"});
+    return {};  // the start reports a node that does not respond
+  }
+  std::vector<std::string> unchecked;
+  for (const json::object& server : objects_in(array_at(status->body, "mcp_servers")))
+    if (server.contains("approvals_unchecked")) unchecked.push_back(printable(find_string(server, "name")));
+  if (!unchecked.empty()) shell.err << "warning: " << unchecked_approvals_text(unchecked);
   std::string problems;
   for (const json::object& warning : objects_in(array_at(status->body, "warning_details")))
     if (find_string(warning, "code") == "mcp_approval_unmatched")
