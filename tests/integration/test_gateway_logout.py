@@ -184,8 +184,8 @@ class Validation(ProcessTest):
 
 
 class WithoutLogoutEndpoint(IdentityTest):
-    level, prompts = "0.5", {"plain": "login", "google": "select_account"}
-    connectors = {"plain": {}, "google": {"type": "google"}, "corp": {}}
+    level, prompts = "0.5", {"plain": "login", "google": "select_account", "spared": None}
+    connectors = {"plain": {}, "google": {"type": "google"}, "spared": {"disableProviderLogout": True}, "corp": {}}
 
     @classmethod
     def customize(cls, config, node):
@@ -217,3 +217,20 @@ class WithoutLogoutEndpoint(IdentityTest):
 
 class WithoutLogoutEndpointAtLevel04(WithoutLogoutEndpoint):
     level, prompts = "0.4", {"plain": None, "google": None}
+
+
+class GoogleAtLevel04(IdentityTest):
+    connectors = {"google": {"type": "google"}}
+
+    @classmethod
+    def customize(cls, config, node):
+        super().customize(config, node)
+        config["compatibility"] = "0.4"
+        config["singleLogout"]["postLogout"] = {"redirectURL": "https://www.example.test/bye"}
+        cls.provider.realm("google").metadata = {"end_session_endpoint": None}
+
+    def test_the_prompt_after_a_logout_that_leads_on_is_still_login(self):
+        person, _ = self.log_in("google")
+        person.request("POST", "/logout", headers=FORM, body="")
+        self.assertEqual(person.open("/echo/google").status, 200)
+        self.assertEqual(self.realm("google").seen("auth")[-1].get("prompt"), "login")

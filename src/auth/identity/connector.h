@@ -43,6 +43,8 @@ struct LoginOptions {
   std::string acr_comparison = {};
   std::string subject = {};
   std::string subject_format = {};
+  // Only a logout is the reason for Prompt::login, so a choice of accounts may stand in. Never sealed.
+  bool follows_logout = false;
   bool operator==(const LoginOptions&) const = default;
   // Whether an identity that the session holds already may not be good enough.
   bool forces_login() const { return prompt == Prompt::login || max_age || !acr_values.empty(); }

@@ -76,6 +76,13 @@ std::span<const LevelDefault> level_defaults() {
        .remedy =
            "If Envoy's prefix is /api/authz/ext-authz without the slash, set autheliaPrefixSlash to false",
        .type = "forwardAuth"},
+      {.name = "fresh_login_after_logout",
+       .release = Release::v0_5,
+       .path = "singleLogout.freshLogin",
+       .value = "true",
+       .notice = "After a logout, a provider without a logout endpoint is asked for a fresh login",
+       .remedy = "To let its users straight back in, set singleLogout.freshLogin to false",
+       .beside = "logoutURL"},
       {.name = "api_judges_arguments",
        .release = Release::v0_5,
        .path = "apps.*.openapi.checkArguments",

@@ -44,6 +44,7 @@ struct SingleLogoutConfig {              // singleLogout
   std::string logout_url;                // logoutURL: absolute URL served by us; "" = none
   std::string post_logout_redirect_url;  // postLogout.redirectURL (old: postLogoutRedirectURL)
   Hook post_logout{};                    // postLogout.postLogoutSE
+  bool demands_fresh_login = false;      // freshLogin
 };
 
 enum class PageKind : uint8_t;  // answers.h

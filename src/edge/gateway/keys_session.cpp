@@ -146,6 +146,8 @@ Keys<SingleLogoutConfig> single_logout_keys() {
   return {
       key("logoutURL", &SingleLogoutConfig::logout_url, http::url(),
           "The URL on this gateway that starts a logout."),
+      key("freshLogin", &SingleLogoutConfig::demands_fresh_login, flag(),
+          "After a logout that could not end the provider's session, the next login has to be a fresh one."),
       group<SingleLogoutConfig>(
           "postLogout", "What happens after the logout at the last provider.",
           {key("redirectURL", &SingleLogoutConfig::post_logout_redirect_url, http::url(),

@@ -5,8 +5,6 @@
 
 #include "base/text.h"
 #include "config/checks.h"
-#include "config/level_rules.h"
-#include "gateway/logout/level_rule.h"
 #include "identity/connector_type.h"
 #include "identity/connectors/continuity/config.h"
 #include "identity/connectors/oidc/config.h"
@@ -103,14 +101,7 @@ void warn_of_strangers(const Checks& checks, const std::string& path,
 }
 
 void warn_of_broken_logouts(const Checks& checks) {
-  const GatewayConfig& gateway = checks.gateway;
-  warn_at_connectors(checks, with_own_logout(gateway));
-  // Only a provider's metadata tells whether it has a logout.
-  const bool has_provider = std::ranges::any_of(gateway.connectors, [](const identity::ConnectorConfig& one) {
-    return one && one->has_logins() && !one->has_directory();
-  });
-  if (has_provider && !gateway.single_logout.logout_url.empty())
-    checks.reader.note_change(config::change_by(kFreshLoginAfterLogout, "singleLogout.logoutURL"));
+  warn_at_connectors(checks, with_own_logout(checks.gateway));
 }
 
 void warn_of_broken_client_logouts(const Checks& checks, const std::vector<std::string>& connectors) {

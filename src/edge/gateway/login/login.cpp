@@ -242,6 +242,8 @@ runtime::Task<void> LoginFlow::start(RequestContext& context, identity::Connecto
       co_await std::move(failing);
       co_return;
     }
+    ticket.request.options.follows_logout =
+        routes_.config.single_logout.demands_fresh_login && !request.options.forces_login();
     ticket.request.options.prompt = identity::Prompt::login;
   }
   const std::string cause = diagnose_loop(context, request);

@@ -5,17 +5,16 @@
 #include "base/codec.h"
 #include "base/html.h"
 #include "base/text.h"
-#include "config/level_rules.h"
 #include "gateway/config.h"
 #include "gateway/hooks/runner.h"
 #include "gateway/login/hand_over.h"
 #include "gateway/login/login.h"
 #include "gateway/login/participants.h"
 #include "gateway/login/return_target.h"
-#include "gateway/logout/level_rule.h"
 #include "gateway/session/cookie_scope.h"
 #include "gateway/session/logout_note.h"
 #include "identity/authentication.h"
+#include "identity/connectors/oidc/config.h"
 #include "runtime/within.h"
 
 namespace kith::gateway {
@@ -41,6 +40,12 @@ bool is_of_provider(const RequestContext& context, const identity::Identity& ide
   if (context.session.holds) return !identity::is_password_login(identity);
   const auto* settings = identity::find_settings(context.routes.config.connectors, identity.connector);
   return settings != nullptr && !settings->has_directory();
+}
+
+// Whether a logout that misses this user's provider has to be followed by a fresh login.
+bool demands_fresh_login(const GatewayConfig& config, const identity::Identity& user) {
+  const auto* oidc = identity::find_settings<identity::OidcConnectorConfig>(config.connectors, user.connector);
+  return config.single_logout.demands_fresh_login && (oidc == nullptr || !oidc->disable_provider_logout);
 }
 
 // Whether the request's app, or else the one at the root of its host, keeps a session of its own.
@@ -247,7 +252,9 @@ runtime::Task<void> LogoutFlow::advance(RequestContext& context, Progress progre
   const bool leads_on = is_restored || (context.own_place == OwnPlace::logout && context.app != nullptr) ||
                         !progress.return_url.empty() ||
                         !routes_.config.single_logout.post_logout_redirect_url.empty();
-  const bool wants_note = leads_on || config::holds(kFreshLoginAfterLogout, routes_.config.compatibility);
+  // The hook has to run here, where it can read the session, and another session there is not this logout's.
+  const bool may_go_to_login_host = needs_hand_over(context) && !routes_.config.single_logout.post_logout &&
+                                    !context.login->hand_over().login_host_lacks_session(context);
   auto is_visited = [&](const identity::Identity& identity) {
     if (holds_only_attributes(identity)) return true;
     return std::find(progress.visited.begin(), progress.visited.end(), identity.connector) !=
@@ -258,6 +265,7 @@ runtime::Task<void> LogoutFlow::advance(RequestContext& context, Progress progre
     progress.visited.push_back(identity.connector);
     auto url = co_await provider_url(context, identity, progress);
     const bool is_late = ports_.loop.now() >= context.endpoint_deadline;
+    const bool wants_note = leads_on || demands_fresh_login(routes_.config, identity);
     if (!url && (wants_note || is_late) && !identity::is_password_login(identity))
       mark(progress.visited, kUntold);
     if (!url && is_of_provider(context, identity)) mark(progress.visited, kSkipped);
@@ -283,7 +291,7 @@ runtime::Task<void> LogoutFlow::advance(RequestContext& context, Progress progre
   if (!ended) ended = co_await end_session(context);
   if (!ended) co_return;
   const auto go_on = [&] {
-    if (!context.session.known || !is_untold(progress.visited) || !needs_hand_over(context))
+    if (!context.session.known || !is_untold(progress.visited) || !may_go_to_login_host)
       return finish(context, std::move(progress));
     // All other hosts get their session from the login host, so the note has to be there too.
     const std::string url = routes_.config.url + std::string(kLogoutPath) +

@@ -12,7 +12,6 @@
 #include "app/versions/stale_file_rule.h"
 #include "config/level_defaults.h"
 #include "config/level_rules.h"
-#include "gateway/logout/level_rule.h"
 #include "state/rows.h"
 
 namespace kith::app {
@@ -218,7 +217,6 @@ json::object rule_as_json(const config::LevelRule& rule) {
 int print_rules(Shell& shell) {
   json::array rules;
   for (const config::LevelRule& rule : config::kLevelRules) rules.push_back(rule_as_json(rule));
-  rules.push_back(rule_as_json(gateway::kFreshLoginAfterLogout));
   rules.push_back(rule_as_json(kStaleNodeFiles));
   for (const gateway::ModeType& mode : mode_types())
     for (const config::LevelRule& rule : mode.level_rules) rules.push_back(rule_as_json(rule));

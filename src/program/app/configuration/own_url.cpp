@@ -16,8 +16,11 @@ namespace {
 // in at such a URL.
 void derive_cookie_from_url(config::Node& root, const std::string& url) {
   if (!url.starts_with("http://") || !gateway::is_loopback_host(gateway::host_of_url(url))) return;
-  const bool needs_secure = iequals(config::text_at(root, "session.cookie.sameSite"), "None") ||
-                            config::text_at(root, "session.cookie.name").starts_with("__");
+  const std::string same_site(config::text_at(root, "session.cookie.sameSite"));
+  const std::string name(config::text_at(root, "session.cookie.name"));
+  // A variable may hold either.
+  const bool needs_secure = iequals(same_site, "None") || name.starts_with("__") ||
+                            (same_site + name).find("{{") != std::string::npos;
   if (!needs_secure) config::set_default(root, "session.cookie.disableSecure", config::scalar_node("true"));
 }
 

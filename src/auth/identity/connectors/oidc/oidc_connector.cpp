@@ -64,7 +64,8 @@ runtime::Task<Result<LoginStart>> OidcConnector::start_login(std::string state, 
     options.prompt = Prompt::login;
   // Google documents only none, consent and select_account. A choice of accounts is no authentication, so it
   // does not stand in where the login would be believed to be fresh.
-  const bool only_chooses = provider_.habits().type == "google" && !config_.assume_fresh_login;
+  const bool only_chooses =
+      options.follows_logout && provider_.habits().type == "google" && !config_.assume_fresh_login;
   if (options.prompt == Prompt::login) request.extra["prompt"] = only_chooses ? "select_account" : "login";
   if (options.prompt == Prompt::none) request.extra["prompt"] = "none";
   if (options.max_age) request.extra["max_age"] = std::to_string(options.max_age->count());

@@ -65,6 +65,8 @@ class SitePlanner {
     if (!port.empty() && (number == 0 || number > UINT16_MAX))
       return unexpected_value(value, "HOST or HOST:PORT, such as wiki.example.com");
     KITH_TRY(std::string host, take_host(value.substr(0, colon)));
+    if (std::ranges::count(served_hosts_, host) > 0)
+      return unexpected_value(host, "a host that --app does not name");
     host += port;
     asking_hosts_.push_back(host);
     add_line("type: forwardAuth, host: " + yaml_quoted(host));
