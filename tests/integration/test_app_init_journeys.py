@@ -246,6 +246,11 @@ class Protect(InFolder):
         self.assertEqual(self.browser_at(wiki).open(wiki + "/echo").status, 200)
         self.assertIn("Nothing needs attention.", self.kith("status").stdout)
 
+    def test_a_claim_named_kith_makes_nobody_a_client(self):
+        realm, browser, wiki = self.start_behind_entra_id('{ users: ["client:backup"] }', "azure")
+        realm.claims["kith"] = {"client": "backup"}
+        self.assertEqual(browser.open(wiki + "/echo").status, 403)
+
     def test_a_client_in_allow_is_explained_and_needs_its_tokens_accepted(self):
         self.init(*GOOGLE, *WIKI)
         self.config.write_text(self.config.read_text().replace("allow: everyone", 'allow: { users: ["client:a"] }'))

@@ -2,6 +2,7 @@
 
 #include "gateway/hook_definition.h"
 #include "gateway/policy/claim_paths.h"
+#include "gateway/policy/client_caller.h"
 #include "identity/factors/proof.h"
 #include "identity/verified_address.h"
 
@@ -85,6 +86,7 @@ std::optional<ClaimValues> Claims::find(std::string_view name) const {
     return ClaimValues{.values = found->second.values, .list = found->second.list, .typed = found->second.typed};
   if (claim == "sub" && !holds_only_attributes(*identity)) return one(identity->subject);
   if (claim == "iss" && !holds_only_attributes(*identity)) return one(identity->issuer);
+  if (claim == kClientClaim) return std::nullopt;  // as a path, it would read a provider's claim "kith"
   auto inner = find_by_path(identity->claims, claim);
   if (!inner) return std::nullopt;
   auto owner = std::make_shared<const identity::Claim>(std::move(*inner));
