@@ -246,6 +246,20 @@ class Protect(InFolder):
         self.assertEqual(self.browser_at(wiki).open(wiki + "/echo").status, 200)
         self.assertIn("Nothing needs attention.", self.kith("status").stdout)
 
+    def test_the_warning_of_a_name_ends_when_the_rule_has_the_id(self):
+        realm, browser, wiki = self.start_behind_entra_id("{ groups: [Finance] }", "azure")
+        realm.claims["groups"] = [GROUP_ID]
+        self.assertEqual(browser.open(wiki + "/echo").status, 403)
+        self.config.write_text(self.config.read_text().replace("Finance", GROUP_ID))
+        self.kith("reload")
+        self.assertIn("Nothing needs attention.", self.kith("status").stdout)
+
+    def test_a_user_with_too_many_groups_is_not_told_to_sign_in_again(self):
+        realm, browser, wiki = self.start_behind_entra_id(f"{{ groups: [{GROUP_ID}] }}", "azure")
+        realm.claims["hasgroups"] = True
+        refusal = browser.open(wiki + "/echo")
+        self.assertEqual((refusal.status, "carried none" in refusal.text), (403, False))
+
     def test_a_claim_named_kith_makes_nobody_a_client(self):
         realm, browser, wiki = self.start_behind_entra_id('{ users: ["client:backup"] }', "azure")
         realm.claims["kith"] = {"client": "backup"}

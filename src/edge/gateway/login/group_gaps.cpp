@@ -8,6 +8,7 @@
 #include "gateway/login_notes.h"
 #include "gateway/notices.h"
 #include "identity/connectors/oidc/entra.h"
+#include "identity/group_mapping.h"
 
 namespace kith::gateway {
 namespace {
@@ -61,6 +62,21 @@ std::optional<GroupGap> find_group_gap(const PolicyConfig& policy, const Claims&
   return groups ? GroupGap::no_names : GroupGap::no_groups;
 }
 
+// False once the operator has changed the rules that refused.
+bool has_rule_for_gap(const AppConfig& app, GroupGap gap, const std::string& connector) {
+  const std::string claim = connector + ".groups";
+  const auto needs_more = [&](const Condition& condition) {
+    const bool is_left = is_just_claim(condition.left, claim);
+    return (is_left || is_just_claim(condition.right, claim)) &&
+           (gap == GroupGap::no_groups || is_name_of_group(is_left ? condition.right : condition.left));
+  };
+  for (const PolicyConfig& policy : app.policies) {
+    for (const Rule& rule : policy.rules)
+      if (std::ranges::any_of(rule.conditions, needs_more)) return true;
+  }
+  return false;
+}
+
 struct MissingGroups final : ModeFacts {
   std::string claim;
   std::vector<Field> fields() const override { return {{"missing_claim", claim}}; }
@@ -70,7 +86,8 @@ struct MissingGroups final : ModeFacts {
 const identity::Identity* note_group_gaps(RequestContext& context, const Verdict& verdict) {
   if (verdict.reason != "rules" || !context.session.live) return nullptr;
   for (const identity::Identity& who : context.session.identities()) {
-    if (!gets_groups_by_login(context, who)) continue;
+    // Groups for which the token had no room do not come with another login either.
+    if (!gets_groups_by_login(context, who) || identity::is_incomplete(who.claims, "groups")) continue;
     const std::optional<GroupGap> gap = find_group_gap(*verdict.policy, context.claims(), who.connector);
     if (!gap) continue;
     if (context.login_log != nullptr)
@@ -124,7 +141,8 @@ runtime::Task<void> answer_denial(RequestContext& context, const Verdict& verdic
   return answer_notice(context, std::move(notice));
 }
 
-std::string diagnose_groups(const identity::LoginLog& logins, const std::string& connector, WallTime now) {
+std::string diagnose_groups(const identity::LoginLog& logins, const GatewayConfig& gateway,
+                            const std::string& connector, WallTime now) {
   using identity::LoginLog;
   const auto is_its_login = [&connector](const LoginLog::Facts& facts) {
     return facts.outcome == LoginLog::Outcome::login && facts.connector == connector;
@@ -135,6 +153,8 @@ std::string diagnose_groups(const identity::LoginLog& logins, const std::string&
     if (refusals.count == 0 || now - refusals.last > kGroupGapShownFor || count == 0 ||
         logins.find(is_its_login, count + 1).size() > count)
       continue;
+    const auto app = std::ranges::find(gateway.apps, refusals.cause, &AppConfig::name);
+    if (app == gateway.apps.end() || !has_rule_for_gap(*app, gap, connector)) continue;
     return "the app " + refusals.cause + " refuses users by " +
            (gap == GroupGap::no_groups
                 ? "their groups, and logins with the connector " + connector + " have brought none"

@@ -20,6 +20,7 @@ void note_groups_of_login(const RequestContext& context, const identity::Identit
 runtime::Task<void> answer_denial(RequestContext& context, const Verdict& verdict);
 
 // For the status: why the rules refuse the members of a group at this connector, or "".
-std::string diagnose_groups(const identity::LoginLog& logins, const std::string& connector, WallTime now);
+std::string diagnose_groups(const identity::LoginLog& logins, const GatewayConfig& gateway,
+                            const std::string& connector, WallTime now);
 
 }  // namespace kith::gateway

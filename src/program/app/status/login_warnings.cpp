@@ -117,7 +117,7 @@ void warn_of_outages(const identity::LoginLog& logins, const gateway::GatewayCon
                                                  " began over plain HTTP, where it cannot finish"});
   for (const identity::ConnectorConfig& entry : gateway.connectors) {
     const std::string name(identity::connector_name(entry));
-    if (std::string gap = gateway::diagnose_groups(logins, name, now); !gap.empty())
+    if (std::string gap = gateway::diagnose_groups(logins, gateway, name, now); !gap.empty())
       warnings.push_back({kGroupsMissing, std::move(gap)});
     const identity::LoginLog::Outage refusal = logins.outage_of(name, Use::credentials);
     if (refusal.count > 0) {
