@@ -151,13 +151,12 @@ class Files(ProcessTest):
             self.assertIn(f'"zone" in {place}', self.shown({"node": {"zone": "<zone>"}}, KITH_SECRET_PROVIDER=provider))
 
     def test_the_line_that_a_missing_secret_advises_supplies_it(self):
-        config = {"node": {"zone": "<my.zone>"}}
-        self.run_.path("secrets.yaml", re.search("`(secrets: .*)`", self.shown(config))[1], 0o600)
-        self.assertNotIn("error:", self.shown(config))
-        self.run_.path("secrets.yaml", "secrets:\n  a: b\n", 0o600)
-        line = re.search("add `(.*?)`, indented", self.shown(config))[1]
-        self.run_.path("secrets.yaml", f"secrets:\n  a: b\n  {line}\n", 0o600)
-        self.assertNotIn("error:", self.shown(config))
+        text = "secrets:\n"
+        for name in ("my.zone", "other"):
+            config = {"node": {"zone": f"<{name}>"}}
+            text += "  " + re.search("add `(.*?)`, indented", self.shown(config))[1] + "\n"
+            self.run_.path("secrets.yaml", text, 0o600)
+            self.assertNotIn("error:", self.shown(config))
 
     def test_a_group_in_a_form_that_entra_id_does_not_send_is_warned_of(self):
         def shown(group, **more):

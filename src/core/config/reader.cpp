@@ -124,8 +124,8 @@ std::optional<Scalar> Reader::resolve(const Node& node, const std::string& name)
     return fail(
         "no secret provider is set (KITH_SECRET_PROVIDER, MAVERICS_SECRET_PROVIDER or -secretProvider), "
         "and there is no secrets.yaml beside the configuration: create it with mode 0600 and the line "
-        "`secrets: { " +
-        printable(name) + ": \"VALUE\" }`");
+        "`secrets:`, and add `" +
+        printable(name) + ": \"VALUE\"`, indented below it");
   }
   std::string_view key;
   auto value = find_secret(*secrets_, name, &key);

@@ -81,7 +81,7 @@ TEST(Load, a_reference_without_a_provider_is_an_error_with_its_place) {
             "kith.yaml:1:10: error: version: the secret <x> cannot be read: no secret provider is set "
             "(KITH_SECRET_PROVIDER, MAVERICS_SECRET_PROVIDER or -secretProvider), and there is no "
             "secrets.yaml beside the configuration: create it with mode 0600 and the line "
-            "`secrets: { x: \"VALUE\" }`\n");
+            "`secrets:`, and add `x: \"VALUE\"`, indented below it\n");
 }
 
 TEST(Load, without_the_feature_clusters_are_ignored_and_one_warning_says_so) {
