@@ -219,9 +219,10 @@ class Wildcards(GatewayTest):
         config = super().config() | {"compatibility": "0.5"}
         config["providers"] |= {name: cls.east.config("openai") for name in ("other", "private")}
         rules = {"*": ["west/any"], "east/*": ["west/of-east"], "east/own": ["west/of-own"]}
-        rules |= {"east/alone": [], "private/*": [], "both/*": ["west/of-pool"]}
+        rules |= {"east/alone": [], "private/*": [], "both/*": ["west/of-pool"], "alone": ["west/bare"]}
         fallback = {"rules": rules, "onOverflow": {"*": ["west/long"]}}
-        return config | {"llm": {"fallback": fallback, "pools": {"both": {"members": ["east"]}}}}
+        llm = {"fallback": fallback, "pools": {"both": {"members": ["east"]}}}
+        return config | {"llm": llm | {"aliases": {"eu": {"models": ["east/a"], "fallbacks": ["east/b"]}}}}
 
     def setUp(self):
         super().setUp()
@@ -242,7 +243,7 @@ class Wildcards(GatewayTest):
             ("other/m", "any"),
         ):
             self.assert_served(self.chat(asked), "west", served)
-        for asked in ("east/alone", "private/m"):
+        for asked in ("east/alone", "private/m", "eu"):
             self.assert_refused(self.chat(asked), 500)
         self.assertEqual(len(self.west.requests), 5)
 

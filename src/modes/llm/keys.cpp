@@ -463,6 +463,8 @@ void check_fallbacks(config::Reader& reader, const LlmConfig& llm, const std::st
     const std::string path = prefix + name;
     check_place_of(reader, llm, path, name);
     check_fallback_key(reader, llm, path, name);
+    if (models.empty() && !name.ends_with('*'))
+      reader.note_change(config::change_by(llm_rule("fallback_wildcards"), path));
     for (size_t i = 0; i < models.size(); ++i) check_place_of(reader, llm, config::item(path, i), models[i]);
   }
 }

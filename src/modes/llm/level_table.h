@@ -119,8 +119,8 @@ inline constexpr kith::config::LevelRule kLlmRules[] = {
      "set llm.limits.standbyShare to 50 for equal shares"},
     {"fallback_wildcards", Release::v0_5, RuleScope::from_its_level,
      "in the rules of llm.fallback, the keys * and PROVIDER/* apply to the models that have no rule of their "
-     "own",
-     "remove these keys, or give an empty list to a model that is to have no fallback"},
+     "own, and an empty rule allows no fallback",
+     "remove these keys and empty rules"},
     {"refusal_after_timeouts", Release::v0_5, RuleScope::every_level,
      "a circuit breaker that timeouts or other slow failures have opened refuses a request with 503 at once",
      "set resilience.circuit_breaker.fail_fast to false to make the model the last resort instead"},

@@ -261,23 +261,27 @@ uint64_t Plan::limit_for(const Candidate& candidate, uint64_t limit) const {
   return limit;
 }
 
-const Strings* find_fallbacks(const std::map<std::string, Strings>& rules, std::string_view model,
-                              const Candidate& first) {
+// The narrowest rule. From the level of the wildcards on, an empty one counts too.
+static const Strings* find_fallback_rule(const std::map<std::string, Strings>& rules, std::string_view model,
+                                         const Candidate& first) {
   if (rules.empty()) return nullptr;
-  bool is_exempt = false;  // from the wildcards, by an empty rule
+  const bool has_wildcards = config::holds(llm_rule("fallback_wildcards"), first.provider->compatibility);
   for (const std::string& name :
-       {std::string(model), qualified(first.provider->name, first.model), first.model}) {
-    const auto rule = rules.find(name);
-    if (rule == rules.end()) continue;
-    if (!rule->second.empty()) return &rule->second;
-    is_exempt = true;
-  }
-  if (is_exempt || !config::holds(llm_rule("fallback_wildcards"), first.provider->compatibility))
-    return nullptr;
+       {std::string(model), qualified(first.provider->name, first.model), first.model})
+    if (const auto rule = rules.find(name); rule != rules.end() && (has_wildcards || !rule->second.empty()))
+      return &rule->second;
+  // An alias says itself where its prompts go, and with which settings.
+  if (!has_wildcards || first.alias != nullptr) return nullptr;
   auto rule = first.pool.empty() ? rules.end() : rules.find(qualified(first.pool, "*"));
   if (rule == rules.end()) rule = rules.find(qualified(first.provider->name, "*"));
   if (rule == rules.end()) rule = rules.find("*");
-  return rule == rules.end() || rule->second.empty() ? nullptr : &rule->second;
+  return rule == rules.end() ? nullptr : &rule->second;
+}
+
+const Strings* find_fallbacks(const std::map<std::string, Strings>& rules, std::string_view model,
+                              const Candidate& first) {
+  const Strings* models = find_fallback_rule(rules, model, first);
+  return models == nullptr || models->empty() ? nullptr : models;
 }
 
 std::optional<ApiError> Planner::make(const Wish& wish, Plan& plan) const {
@@ -545,8 +549,10 @@ void Planner::add_fallbacks(const Wish& wish, Plan& plan) const {
   const bool is_automatic = config_.fallback_mode == FallbackMode::automatic;
   if (config_.fallback_mode == FallbackMode::off || (config_.fallback_rules.empty() && !is_automatic)) return;
   const Candidate primary = plan.candidates.front();
-  if (const Strings* models = find_fallbacks(config_.fallback_rules, wish.model, primary))
+  if (const Strings* models = find_fallback_rule(config_.fallback_rules, wish.model, primary)) {
+    if (models->empty()) return;
     for (const std::string& model : *models) (void)add({"", model}, wish, plan);
+  }
   if (!is_automatic) return;
   const size_t most = plan.candidates.size() + kMaxFamilyFallbacks;
   for (const std::string& model : same_family(primary))
