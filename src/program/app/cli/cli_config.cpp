@@ -13,8 +13,10 @@
 #include "app/configuration/includes.h"
 #include "app/versions/apply_advice.h"
 #include "app/versions/base_line.h"
+#include "app/versions/shared_part.h"
 #include "app/versions/stale_file_rule.h"
 #include "config/level_rules.h"
+#include "config/tree_json.h"
 #include "config/typing.h"
 #include "http/message.h"
 
@@ -258,7 +260,11 @@ int NodeCommands::get_config() {
   if (named.empty() && body->contains("checks_base"))
     shell_.out << kBaseLineStart
                << base_name(find_uint(*body, "version").value_or(0), find_string(*body, "hash")) << '\n';
-  shell_.out << find_string(*body, "text");
+  const std::string text(find_string(*body, "text"));
+  config::Problems problems;
+  const json::value settings =
+      config::json_of_tree(config::parse_yaml(text, "", problems, kConfigurationLimits).root);
+  shell_.out << (problems.empty() && settings.is_object() ? text_to_edit(settings.get_object()) : text);
   return kDone;
 }
 

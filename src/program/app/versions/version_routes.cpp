@@ -7,6 +7,7 @@
 #include "app/versions/shared_part.h"
 #include "base/text.h"
 #include "config/level_rules.h"
+#include "config/yaml_text.h"
 #include "identity/jose/strict_json.h"
 #include "runtime/awaited.h"
 #include "versions/difference.h"
@@ -94,7 +95,7 @@ Replying show_version(VersionParts parts, ControlRequest request) {
   if (entry.row) reply.body["hash"] = entry.hash;
   if (config::holds("stale_files_refused", parts.versions.parts().running.gateway.compatibility))
     reply.body["checks_base"] = true;
-  reply.body["text"] = text_to_edit(content.settings);
+  reply.body["text"] = config::to_yaml(json::value(content.settings));
   if (!content.commented_text.empty()) reply.body["commented_text"] = content.commented_text;
   json::object files;
   for (const auto& [name, text] : content.documents) files[name] = text;
