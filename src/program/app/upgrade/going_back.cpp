@@ -47,7 +47,7 @@ std::vector<std::string> lesser_losses(Release release, const NewerState& state)
     if (release_of_level(level) > release)
       clauses.push_back("does not know level " + level_name(level) +
                         ", and runs no configuration that sets it: lower the level to " +
-                        level_name(its_own) + " first");
+                        level_name(its_own) + " first, and run kith reload");
     if (release < Release::v0_5 && state.has_imported_hashes)
       clauses.emplace_back("cannot check the passwords of some imported users who have yet to log in");
     if (release < Release::v0_5 && state.has_further_own_fields)
