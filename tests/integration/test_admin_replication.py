@@ -163,6 +163,10 @@ class ReplicatedRows(unittest.TestCase):
                 if reply.status != 200:
                     break
             self.assertEqual(reply.status, 507, reply.body[:200])
+            # After a checkpoint SQLite writes its log from the start again, where the next row would have room.
+            limit = self.b.process.log.stat().st_size + 100_000
+            self.assertLess(limit, len(padding["description"]))
+            resource.prlimit(pid, resource.RLIMIT_FSIZE, (limit, before[1]))
             for node in self.nodes:
                 self.assertEqual(node.api.send("GET", f"/aliases/padding-{number}").status, 404)
             self.assertEqual(self.b.api.get("/cluster/status")["status"], "degraded")
