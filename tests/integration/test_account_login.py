@@ -153,7 +153,9 @@ class AtACluster(account.WithKeys, recheck.Directory):
         self.until(lambda: self.call(key, node).status == 200, "the key has the new amount")
         self.assertEqual([self.call(token, node).status for _ in range(2)], [200, 429])
         self.assertEqual([(one["spent"], one["amount"]) for one in self.admin.get(path)], [(0.05, 0.055)])
-        self.assertEqual(self.admin.get("/personal-budgets"), [{"user": "corp:raised", "amount": 0.055}])
+        self.assertEqual(
+            self.admin.get("/personal-budgets"), [{"user": "corp:raised", "amount": 0.055, "person": "raised"}]
+        )
         self.admin.call("DELETE", path)
         self.until(lambda: amount() == by_terms, "the amount of the terms")
 
