@@ -1,6 +1,7 @@
 """The ways in which state passes from one version to the other. Each goes before a KeptState in a TestCase."""
 
 import contextlib
+import json
 import os
 import shutil
 import sqlite3
@@ -66,6 +67,20 @@ class AHotRestart:
         return node, left
 
 
+def without_charges(report):
+    """Earlier releases also show the members of `billed` that are kept for budgets (docs/formats/prices.md)."""
+    if isinstance(report, list):
+        return [without_charges(each) for each in report]
+    if not isinstance(report, dict):
+        return report
+    shown = {name: without_charges(value) for name, value in report.items()}
+    if isinstance(shown.get("billed"), str):
+        details = json.loads(shown["billed"])
+        rest = {name: value for name, value in details.items() if name not in ("charged", "budgets")}
+        shown["billed"] = None if "plain" in rest else json.dumps(rest, separators=(",", ":"))
+    return shown
+
+
 class ADowngrade:
     @classmethod
     def take_over(cls, scene):
@@ -77,4 +92,5 @@ class ADowngrade:
     @staticmethod
     def comparable(known, found):
         """Here it is the release that answers, without the fields that were added since."""
+        found = without_charges(found)
         return found, as_far_as(found, known)
