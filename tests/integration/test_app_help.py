@@ -30,6 +30,7 @@ class Help(unittest.TestCase):
     def test_a_slip_gets_a_suggestion_and_runs_nothing(self):
         for typed, meant in {
             "valdate": "validate",
+            "stauts": "status",
             "serve": "run",
             "users disabel ann": "users disable",
             "validate kith.yaml": "validate -c kith.yaml",

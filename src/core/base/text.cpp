@@ -149,7 +149,9 @@ std::optional<std::string_view> nearest(std::string_view word,
         diagonal = above;
       }
     }
-    if (row.back() < best_distance) {
+    // Swapped letters count as two edits, but are the likelier slip.
+    const bool wins_tie = best && row.back() == best_distance && std::ranges::is_permutation(folded, other);
+    if (row.back() < best_distance || wins_tie) {
       best_distance = row.back();
       best = candidate;
     }
