@@ -80,11 +80,10 @@ Result<void> check_init_budget(const std::string& value) {
 
 // Returns the line `prices` of the block, or "".
 Result<std::string> plan_price_updates(Interview& interview) {
-  KITH_TRY(std::string source,
-           interview.offer(kPricesFlag, [](const std::string& value) -> Result<void> {
-             if (value == "daily" || http::parse_url(value)) return {};
-             return unexpected_value(value, "daily, or the URL of a price catalog");
-           }));
+  KITH_TRY(std::string source, interview.offer(kPricesFlag, [](const std::string& value) -> Result<void> {
+    if (value == "daily" || http::parse_url(value)) return {};
+    return unexpected_value(value, "daily, or the URL of a price catalog");
+  }));
   if (source.empty()) return source;
   return "  prices: { url: " + yaml_quoted(source == "daily" ? kDailyPricesUrl : std::string_view(source)) +
          " }\n";
