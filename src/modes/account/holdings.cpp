@@ -7,6 +7,7 @@
 #include "gateway/login/browser_name.h"
 #include "gateway/login/return_target.h"
 #include "gateway/policy/factor_demand.h"
+#include "gateway/session/user_sessions.h"
 #include "gateway/token_issuer.h"
 #include "gateway/user_apps.h"
 #include "identity/factors/proof.h"
@@ -18,6 +19,10 @@ namespace {
 
 Error not_yours() {
   return {Code::not_found, "You have nothing of this name, or it has ended already.", Side::client};
+}
+
+bool is_same_user(const identity::Identity& one, const identity::Identity& other) {
+  return one.connector == other.connector && one.subject == other.subject;
 }
 
 bool has_entry(const json::array& list, std::string_view field, std::string_view wanted) {
@@ -56,7 +61,7 @@ Holdings::Holdings(const gateway::AccountUser& user, gateway::SessionManager& se
 
 const identity::Identity* Holdings::own_in(const gateway::Identities& identities) const {
   for (const identity::Identity& one : identities)
-    if (one.connector == user_.who.connector && one.subject == user_.who.subject) return &one;
+    if (is_same_user(one, user_.who)) return &one;
   return nullptr;
 }
 
@@ -90,20 +95,11 @@ json::array Holdings::list_apps() const {
   return apps;
 }
 
-// A session can be in a scope of this name through another claim, so its identities decide.
 Task<Result<std::vector<state::SessionListing>>> Holdings::find_sessions() {
-  std::vector<state::SessionListing> found;
-  const store::Key scope = gateway::scope_of(user_.who.connector, user_.who.subject);
-  state::SessionStore::Seen seen = [&](state::SessionListing& each) {
-    if (each.view.state == state::SessionState::live &&
-        std::ranges::count(each.view.record->scopes, scope) > 0) {
-      const Result<gateway::SessionBody> body = gateway::decode_session_body(each.view.record->body);
-      if (body && own_in(body->identities) != nullptr) found.push_back(each);
-    }
-    return state::SessionStore::Walk::on;
-  };
-  auto visiting = user_.node.store.visit(loop_, std::move(seen));
-  KITH_CO_TRY_VOID(co_await std::move(visiting));
+  auto finding = gateway::find_user_sessions(
+      user_.node.store, loop_, gateway::scope_of(user_.who.connector, user_.who.subject),
+      [this](const identity::Identity& one) { return is_same_user(one, user_.who); });
+  KITH_CO_TRY(std::vector<state::SessionListing> found, co_await std::move(finding));
   std::ranges::sort(
       found, [](const auto& a, const auto& b) { return a.view.record->created > b.view.record->created; });
   co_return found;

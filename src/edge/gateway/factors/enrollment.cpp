@@ -9,6 +9,7 @@
 #include "gateway/mail/account_notice.h"
 #include "gateway/password_pages.h"
 #include "gateway/session/session_body.h"
+#include "gateway/session/user_sessions.h"
 #include "identity/factors/webauthn.h"
 #include "identity/own_users.h"
 
@@ -169,24 +170,16 @@ Result<void> CeremonyStep::check_way_in(const identity::Factor& leaving) const {
 // refresh tokens of clients with `outlivesLogout`.
 CeremonyStep::Done CeremonyStep::end_other_sessions() {
   const identity::FactorOwner owner = owner_of(ceremony_.user);
-  const store::Key scope = scope_of(owner.connector, owner.subject);
   const auto is_owner = [&owner](const identity::Identity& one) {
     return provider_of(one) == owner.connector && one.subject == owner.subject;
   };
-  std::vector<state::SessionListing> others;
-  state::SessionStore::Seen seen = [&](state::SessionListing& each) {
-    const bool is_this_browsers =
-        each.key == ceremony_.session || (context_.session.live && each.key == context_.session.known->key());
-    if (!is_this_browsers && each.view.state == state::SessionState::live &&
-        std::ranges::count(each.view.record->scopes, scope) > 0) {
-      const Result<SessionBody> body = decode_session_body(each.view.record->body);
-      if (body && std::ranges::any_of(body->identities, is_owner)) others.push_back(each);
-    }
-    return state::SessionStore::Walk::on;
-  };
-  auto visiting = node_.store.visit(codes_.loop, std::move(seen));
-  KITH_CO_TRY_VOID(co_await std::move(visiting));
-  for (const state::SessionListing& other : others) {
+  auto finding =
+      find_user_sessions(node_.store, codes_.loop, scope_of(owner.connector, owner.subject), is_owner);
+  KITH_CO_TRY(const std::vector<state::SessionListing> found, co_await std::move(finding));
+  for (const state::SessionListing& other : found) {
+    const bool is_this_browsers = other.key == ceremony_.session ||
+                                  (context_.session.live && other.key == context_.session.known->key());
+    if (is_this_browsers) continue;
     auto ending = node_.store.revoke(codes_.loop, other.key, state::EndReason::administrator,
                                      other.view.record->expires, context_.routes.config.session.ack,
                                      codes_.loop.now() + SessionManager::kStoreTimeout);
