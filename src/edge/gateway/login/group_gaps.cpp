@@ -37,6 +37,12 @@ bool is_just_claim(const Template& value, std::string_view claim) {
   return value.parts.size() == 1 && value.parts.front().is_claim && value.parts.front().text == claim;
 }
 
+// What the condition compares with the claim. Null if it is about something else.
+const Template* compared_with(const Condition& condition, std::string_view claim) {
+  if (is_just_claim(condition.left, claim)) return &condition.right;
+  return is_just_claim(condition.right, claim) ? &condition.left : nullptr;
+}
+
 bool is_name_of_group(const Template& value) {
   return value.parts.size() == 1 && !value.parts.front().is_claim &&
          !identity::oidc::is_guid(value.parts.front().text);
@@ -50,12 +56,11 @@ std::optional<GroupGap> find_group_gap(const PolicyConfig& policy, const Claims&
   if (groups && (groups->values.empty() || !std::ranges::all_of(groups->values, identity::oidc::is_guid)))
     return std::nullopt;
   const auto might_hold = [&](const Condition& condition) {
-    const bool is_left = is_just_claim(condition.left, claim);
-    if (!is_left && !is_just_claim(condition.right, claim)) return holds(condition, claims);
+    const Template* group = compared_with(condition, claim);
+    if (group == nullptr) return holds(condition, claims);
     const bool wants_member =
         condition.op == Condition::Op::equals || condition.op == Condition::Op::contains;
-    return !groups || holds(condition, claims) ||
-           (wants_member && is_name_of_group(is_left ? condition.right : condition.left));
+    return !groups || holds(condition, claims) || (wants_member && is_name_of_group(*group));
   };
   // A hook may have changed the session since the verdict.
   if (rules_allow(policy, claims) || !rules_allow_if(policy, std::cref(might_hold))) return std::nullopt;
@@ -66,9 +71,8 @@ std::optional<GroupGap> find_group_gap(const PolicyConfig& policy, const Claims&
 bool has_rule_for_gap(const AppConfig& app, GroupGap gap, const std::string& connector) {
   const std::string claim = connector + ".groups";
   const auto needs_more = [&](const Condition& condition) {
-    const bool is_left = is_just_claim(condition.left, claim);
-    return (is_left || is_just_claim(condition.right, claim)) &&
-           (gap == GroupGap::no_groups || is_name_of_group(is_left ? condition.right : condition.left));
+    const Template* group = compared_with(condition, claim);
+    return group != nullptr && (gap == GroupGap::no_groups || is_name_of_group(*group));
   };
   for (const PolicyConfig& policy : app.policies) {
     for (const Rule& rule : policy.rules)
