@@ -228,8 +228,8 @@ class Wildcards(GatewayTest):
         super().setUp()
         self.east.default = lambda _seen: Answer(status=500)
 
-    def validate(self, level, key):
-        config = self.config() | {"compatibility": level, "llm": {"fallback": {"rules": {key: ["west/m"]}}}}
+    def validate(self, level, key, **more):
+        config = self.config() | {"compatibility": level, "llm": {"fallback": {"rules": {key: ["west/m"]}} | more}}
         file = self.run_.path("checked.yaml", json.dumps(config))
         done = subprocess.run([program(), "validate", "-c", file], capture_output=True, text=True, env={}, check=True)
         return done.stdout + done.stderr
@@ -258,7 +258,9 @@ class Wildcards(GatewayTest):
         self.assert_served(self.chat("west/short"), "west", "long")
 
     def test_a_key_that_cannot_apply_draws_a_warning(self):
-        self.assertIn("has no effect below", self.validate("0.4", "east/*"))
+        self.assertIn("has no effect unless", self.validate("0.4", "east/*"))
+        self.assertIn("has no effect unless", self.validate("0.5", "east/*", wildcards=False))
+        self.assertNotIn("has no effect", self.validate("0.4", "east/*", wildcards=True))
         self.assertIn("the only patterns", self.validate("0.5", "gpt-*"))
         self.assertIn("write east/*", self.validate("0.5", "east"))
         for key in ("*", "east/*"):

@@ -119,6 +119,7 @@ LLM = {
         "rules": {"NAME": ["two"]},
         "onOverflow": {"NAME": ["two"]},
         "onContentFilter": {"NAME": ["two"]},
+        "wildcards": True,
     },
     "limits": {
         "enforcement": "lenient",

@@ -129,6 +129,7 @@ struct LlmConfig final : gateway::ModeConfig, gateway::ActingTarget {
 
   FallbackMode fallback_mode = FallbackMode::manual;
   std::map<std::string, Strings> fallback_rules, overflow_rules, content_filter_rules;
+  bool has_fallback_wildcards = false;
 
   std::string cache;  // "": the store of the rows
   Duration cache_ttl = 1h;

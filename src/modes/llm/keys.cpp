@@ -253,11 +253,13 @@ Keys<LlmConfig> model_keys() {
                "manual follows the rules. auto adds up to five models of the same family."),
            key("rules", &L::fallback_rules, config::map_of(model_names(), "a map of models"),
                "For a model, provider/model, provider/* or *, the models to try next, in order. Only the "
-               "narrowest rule applies, even if it is empty."),
+               "narrowest rule applies."),
            key("onOverflow", &L::overflow_rules, config::map_of(model_names(), "a map of models"),
                "Likewise, for a prompt that is too long for the model."),
            key("onContentFilter", &L::content_filter_rules, config::map_of(model_names(), "a map of models"),
-               "Likewise, for a prompt that the provider's content filter refuses.")})};
+               "Likewise, for a prompt that the provider's content filter refuses."),
+           key("wildcards", &L::has_fallback_wildcards, config::flag(),
+               "Lets the rules for * and provider/* apply, and an empty rule forbid a fallback.")})};
 }
 
 // As a browser sends it. The scheme may be that of an extension or of a desktop application.
@@ -450,10 +452,8 @@ void check_fallback_key(config::Reader& reader, const LlmConfig& llm, const std:
       reader.warn_at(path, "is taken as a model's name; for all models of " + name + " write " + name + "/*");
   } else if (name != "*" && !(star == name.size() - 1 && name.find('/') == star - 1)) {
     reader.warn_at(path, "has no effect: the only patterns here are * and PROVIDER/*");
-  } else {
-    reader.note_change(config::change_by(llm_rule("fallback_wildcards"), path));
-    if (!config::holds(llm_rule("fallback_wildcards"), llm.compatibility))
-      reader.warn_at(path, "has no effect below the compatibility level 0.5");
+  } else if (!llm.has_fallback_wildcards) {
+    reader.warn_at(path, "has no effect unless llm.fallback.wildcards is true");
   }
 }
 
@@ -463,8 +463,6 @@ void check_fallbacks(config::Reader& reader, const LlmConfig& llm, const std::st
     const std::string path = prefix + name;
     check_place_of(reader, llm, path, name);
     check_fallback_key(reader, llm, path, name);
-    if (models.empty() && !name.ends_with('*'))
-      reader.note_change(config::change_by(llm_rule("fallback_wildcards"), path));
     for (size_t i = 0; i < models.size(); ++i) check_place_of(reader, llm, config::item(path, i), models[i]);
   }
 }

@@ -117,10 +117,6 @@ inline constexpr kith::config::LevelRule kLlmRules[] = {
      "with active_passive, a standby region keeps a tenth of every strict limit if the active node's region "
      "has most of the nodes, and has only that after the loss of that whole region",
      "set llm.limits.standbyShare to 50 for equal shares"},
-    {"fallback_wildcards", Release::v0_5, RuleScope::from_its_level,
-     "in the rules of llm.fallback, the keys * and PROVIDER/* apply to the models that have no rule of their "
-     "own, and an empty rule allows no fallback",
-     "remove these keys and empty rules"},
     {"refusal_after_timeouts", Release::v0_5, RuleScope::every_level,
      "a circuit breaker that timeouts or other slow failures have opened refuses a request with 503 at once",
      "set resilience.circuit_breaker.fail_fast to false to make the model the last resort instead"},
@@ -135,6 +131,13 @@ inline constexpr kith::config::LevelDefault kLlmDefaults[] = {
      .notice = "requests of Google's clients reach Gemini unchanged, and Gemini counts their tokens",
      .remedy = "set llm.passGemini to false if clients send fields or thinking budgets that Gemini refuses, "
                "or need an id in each function call"},
+    {.name = "fallback_wildcards",
+     .release = Release::v0_5,
+     .path = "llm.fallback.wildcards",
+     .value = "true",
+     .notice = "the fallback rules * and PROVIDER/* apply to the models that have no rule of their own, and "
+               "an empty rule allows no fallback",
+     .remedy = "set llm.fallback.wildcards to false"},
 };
 
 consteval const kith::config::LevelRule& llm_rule(std::string_view name) {

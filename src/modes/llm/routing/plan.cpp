@@ -164,7 +164,7 @@ std::vector<Candidate> all_candidates(const Planner& planner, const LlmConfig& c
       config.fallback_mode == FallbackMode::off)
     return all;
   for (const auto* rules : {&config.overflow_rules, &config.content_filter_rules}) {
-    const Strings* models = find_fallbacks(*rules, wish.model, plan.candidates.front());
+    const Strings* models = find_fallbacks(config, *rules, wish.model, plan.candidates.front());
     if (models == nullptr) continue;
     for (const std::string& model : *models)
       if (Plan later; !planner.make({.model = model, .takes_fallback_rules = false}, later))
@@ -261,11 +261,11 @@ uint64_t Plan::limit_for(const Candidate& candidate, uint64_t limit) const {
   return limit;
 }
 
-// The narrowest rule. From the level of the wildcards on, an empty one counts too.
-static const Strings* find_fallback_rule(const std::map<std::string, Strings>& rules, std::string_view model,
-                                         const Candidate& first) {
+// The narrowest rule. With wildcards, an empty one counts too.
+static const Strings* find_fallback_rule(const LlmConfig& config, const std::map<std::string, Strings>& rules,
+                                         std::string_view model, const Candidate& first) {
+  const bool has_wildcards = config.has_fallback_wildcards;
   if (rules.empty()) return nullptr;
-  const bool has_wildcards = config::holds(llm_rule("fallback_wildcards"), first.provider->compatibility);
   for (const std::string& name :
        {std::string(model), qualified(first.provider->name, first.model), first.model})
     if (const auto rule = rules.find(name); rule != rules.end() && (has_wildcards || !rule->second.empty()))
@@ -278,9 +278,9 @@ static const Strings* find_fallback_rule(const std::map<std::string, Strings>& r
   return rule == rules.end() ? nullptr : &rule->second;
 }
 
-const Strings* find_fallbacks(const std::map<std::string, Strings>& rules, std::string_view model,
-                              const Candidate& first) {
-  const Strings* models = find_fallback_rule(rules, model, first);
+const Strings* find_fallbacks(const LlmConfig& config, const std::map<std::string, Strings>& rules,
+                              std::string_view model, const Candidate& first) {
+  const Strings* models = find_fallback_rule(config, rules, model, first);
   return models == nullptr || models->empty() ? nullptr : models;
 }
 
@@ -311,7 +311,7 @@ void Planner::follow_aliases(const Wish& wish, Plan& plan) const {
     plan.max_tokens = plan.limit_for({.alias = asked}, plan.max_tokens);
   }
   for (const auto* rules : {&config_.overflow_rules, &config_.content_filter_rules}) {
-    const Strings* models = find_fallbacks(*rules, wish.model, plan.candidates.front());
+    const Strings* models = find_fallbacks(config_, *rules, wish.model, plan.candidates.front());
     if (models == nullptr || !wish.takes_fallback_rules || wish.is_pinned) continue;
     for (const std::string& model : *models) add_those_of(catalog_.aliases.find(model));
   }
@@ -549,7 +549,7 @@ void Planner::add_fallbacks(const Wish& wish, Plan& plan) const {
   const bool is_automatic = config_.fallback_mode == FallbackMode::automatic;
   if (config_.fallback_mode == FallbackMode::off || (config_.fallback_rules.empty() && !is_automatic)) return;
   const Candidate primary = plan.candidates.front();
-  if (const Strings* models = find_fallback_rule(config_.fallback_rules, wish.model, primary)) {
+  if (const Strings* models = find_fallback_rule(config_, config_.fallback_rules, wish.model, primary)) {
     if (models->empty()) return;
     for (const std::string& model : *models) (void)add({"", model}, wish, plan);
   }

@@ -43,8 +43,8 @@ struct Plan {
 };
 
 // The rule for the name that was asked for, or else for its first candidate. Null if there is none.
-const Strings* find_fallbacks(const std::map<std::string, Strings>& rules, std::string_view model,
-                              const Candidate& first);
+const Strings* find_fallbacks(const LlmConfig& config, const std::map<std::string, Strings>& rules,
+                              std::string_view model, const Candidate& first);
 
 // All that it is given outlives it.
 class Planner {

@@ -110,7 +110,7 @@ void log_missing_fallbacks(const CallContext& ctx, const std::string& model, con
   if (const Alias* alias = ctx.catalog->aliases.find(model);
       names == nullptr && alias != nullptr && !alias->config.fallbacks.empty())
     names = &alias->config.fallbacks;
-  if (names == nullptr) names = find_fallbacks(config.fallback_rules, model, first);
+  if (names == nullptr) names = find_fallbacks(config, config.fallback_rules, model, first);
   if (names == nullptr) return;
   for (const std::string& name : *names) {
     Plan own;
@@ -575,15 +575,16 @@ Order Inference::order_for(const Plan& plan, std::string_view response_id) const
           .path = compacts_ ? kCompactionPath : std::string_view(),
           .has_filter_fallback = operation_ == Operation::generate && request_.choices <= 1 &&
                                  !request_.background &&
-                                 find_fallbacks(services_.config.content_filter_rules, request_.model,
-                                                plan_.candidates.front()) != nullptr};
+                                 find_fallbacks(services_.config, services_.config.content_filter_rules,
+                                                request_.model, plan_.candidates.front()) != nullptr};
 }
 
 runtime::Task<void> Inference::try_models_for_refused_prompt(std::string_view response_id) {
   const LlmConfig& config = services_.config;
   const bool is_overflow = reply_.prompt_fault == dialects::PromptFault::overflow;
-  const Strings* models = find_fallbacks(is_overflow ? config.overflow_rules : config.content_filter_rules,
-                                         request_.model, plan_.candidates.front());
+  const Strings* models =
+      find_fallbacks(config, is_overflow ? config.overflow_rules : config.content_filter_rules,
+                     request_.model, plan_.candidates.front());
   if (models == nullptr || config.fallback_mode == FallbackMode::off || !plan_.workflow->fallback) co_return;
   if (signer_.empty()) signer_ = plan_.candidates.front().provider->name;
   // A spent budget is waived for its own fallback model alone, or a long prompt would choose the dear one.
@@ -595,7 +596,7 @@ runtime::Task<void> Inference::try_models_for_refused_prompt(std::string_view re
     Plan& plan = later_plans_.emplace_front();
     if (!plan_fallback_model(model, plan)) continue;
     // The rule of a wildcard also applies to the models that it names, and a filtered answer is paid for.
-    if (config::holds(llm_rule("fallback_wildcards"), config.compatibility))
+    if (config.has_fallback_wildcards)
       std::erase_if(plan.candidates, [&first = plan_.candidates.front()](const Candidate& one) {
         return one.provider == first.provider && one.model == first.model && one.alias == first.alias;
       });
