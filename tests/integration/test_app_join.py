@@ -416,6 +416,15 @@ class StaleFiles(Growing):
         done = self.apply("second")
         self.assertIn("version 2 is current", done.stdout)
         self.assertRegex(done.stderr, "warning: .* is older than version 1")
+        text = self.kith("second", "config", "get")
+        stored = json.loads(self.kith("second", "config", "get", "-o", "json"))["text"]
+        self.assertEqual(text.split("\n", 1)[1], stored)
+
+    def test_the_key_guided_edits_turns_the_refusal_off(self):
+        self.begin()
+        new = self.run_.path("new.yaml", self.kith("first", "config", "get") + "guidedEdits: false\n")
+        self.kith("first", "config", "apply", new)
+        self.assertIn("version 3 is current", self.apply("second").stdout)
 
     def test_a_newcomer_gets_the_current_revision_and_can_change_it(self):
         self.begin()

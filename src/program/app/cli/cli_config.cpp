@@ -14,7 +14,6 @@
 #include "app/versions/apply_advice.h"
 #include "app/versions/base_line.h"
 #include "app/versions/shared_part.h"
-#include "app/versions/stale_file_rule.h"
 #include "config/level_rules.h"
 #include "config/tree_json.h"
 #include "config/typing.h"
@@ -159,10 +158,8 @@ json::object NodeCommands::find_history() const {
 bool NodeCommands::check_base(const std::string& file, json::object& change, bool is_dry_run) {
   if (options_.versions.base >= 0 || base_named_in(find_string(change, "text"))) return true;
   const std::optional<json::object> history = ask("GET", "/v1/configuration");
-  const std::optional<json::object> status = history ? ask("GET", "/v1/status") : std::nullopt;
-  if (!status) return false;
-  const auto level = level_named(find_string(object_at(*status, "compatibility"), "level"));
-  const bool refuses = !is_dry_run && level && config::holds(kStaleNodeFiles, *level);
+  if (!history) return false;
+  const bool refuses = !is_dry_run && history->contains("guided_edits");
   const uint64_t current = find_uint(*history, "current").value_or(0);
   if (refuses) change["base"] = current;
   if (!is_behind_history(file, *history, shell_.files)) return true;
@@ -264,7 +261,8 @@ int NodeCommands::get_config() {
   config::Problems problems;
   const json::value settings =
       config::json_of_tree(config::parse_yaml(text, "", problems, kConfigurationLimits).root);
-  shell_.out << (problems.empty() && settings.is_object() ? text_to_edit(settings.get_object()) : text);
+  const bool is_reordered = body->contains("guided_edits") && problems.empty() && settings.is_object();
+  shell_.out << (is_reordered ? text_to_edit(settings.get_object()) : text);
   return kDone;
 }
 

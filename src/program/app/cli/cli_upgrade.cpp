@@ -9,7 +9,6 @@
 #include "app/upgrade/changes_report.h"
 #include "app/upgrade/row_changes.h"
 #include "app/version.h"
-#include "app/versions/stale_file_rule.h"
 #include "config/level_defaults.h"
 #include "config/level_rules.h"
 #include "state/rows.h"
@@ -217,7 +216,6 @@ json::object rule_as_json(const config::LevelRule& rule) {
 int print_rules(Shell& shell) {
   json::array rules;
   for (const config::LevelRule& rule : config::kLevelRules) rules.push_back(rule_as_json(rule));
-  rules.push_back(rule_as_json(kStaleNodeFiles));
   for (const gateway::ModeType& mode : mode_types())
     for (const config::LevelRule& rule : mode.level_rules) rules.push_back(rule_as_json(rule));
   for (const config::LevelDefault& row : all_level_defaults()) {

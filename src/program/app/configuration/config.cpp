@@ -14,7 +14,6 @@
 #include "app/configuration/keys.h"
 #include "app/configuration/own_url.h"
 #include "app/configuration/routing.h"
-#include "app/versions/stale_file_rule.h"
 #include "base/text.h"
 #include "config/level_defaults.h"
 #include "config/level_rules.h"
@@ -48,7 +47,6 @@ void note_cluster_changes(const Config& config, config::Reader& reader) {
     note("session_reserve", "session.store.cluster");
   if (config.source != Config::Source::cluster) return;
   note("stale_files_refused", "configuration.source");
-  reader.note_change(config::change_by(kStaleNodeFiles, "configuration.source"));
   const auto lacks_expected_nodes = [&config](const cluster::ClusterConfig& one) {
     return one.name == config.control_plane.storage.cluster && !one.expected_nodes;
   };

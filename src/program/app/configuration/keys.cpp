@@ -168,6 +168,9 @@ Keys<Config> make_top_keys(const std::vector<gateway::ModeType>& modes) {
           "refuses a secret that only looks like a reference."),
       flag_shown_if_set("adminTables", &Config::has_admin_tables,
                         "Lets `kith admin` print tables if its output is a terminal."),
+      flag_shown_if_set("guidedEdits", &Config::has_guided_edits,
+                        "`kith config apply` refuses a node's file that is older than the current version, "
+                        "and `kith config get` prints the apps last."),
       features_key().needs_restart(&Config::features,
                                    &Config::clusters_enabled),  // before the others: it decides what is read
       group<Config>("node", "The name and location of this node.", of(&Config::node, node_keys()))

@@ -72,6 +72,7 @@ Replying show_history(VersionParts parts, ControlRequest /*request*/) {
   ControlReply reply;
   reply.body["current"] = parts.versions.current_number();
   reply.body["running"] = parts.versions.running_number();
+  if (parts.versions.parts().running.has_guided_edits) reply.body["guided_edits"] = true;
   reply.body["problem"] = nullptr;
   if (!parts.versions.problem().empty()) reply.body["problem"] = parts.versions.problem();
   json::array listed;
@@ -95,6 +96,7 @@ Replying show_version(VersionParts parts, ControlRequest request) {
   if (entry.row) reply.body["hash"] = entry.hash;
   if (config::holds("stale_files_refused", parts.versions.parts().running.gateway.compatibility))
     reply.body["checks_base"] = true;
+  if (parts.versions.parts().running.has_guided_edits) reply.body["guided_edits"] = true;
   reply.body["text"] = config::to_yaml(json::value(content.settings));
   if (!content.commented_text.empty()) reply.body["commented_text"] = content.commented_text;
   json::object files;

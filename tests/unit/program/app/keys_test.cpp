@@ -161,6 +161,8 @@ std::vector<Row> top_rows() {
        "node: {zone: " + std::string(65, 'z') + "}", "node.zone: expected a zone of at most 64 bytes"},
       {"strictReferences", "strictReferences: true", [](const Config& c) { return c.has_strict_references; },
        "strictReferences: maybe", "strictReferences: expected true or false"},
+      {"guidedEdits", "guidedEdits: true", [](const Config& c) { return c.has_guided_edits; },
+       "guidedEdits: maybe", "guidedEdits: expected true or false"},
       {"adminTables", "adminTables: true", [](const Config& c) { return c.has_admin_tables; },
        "adminTables: maybe", "adminTables: expected true or false"},
       {"workers", "workers: 3", [](const Config& c) { return c.workers == 3; }, "workers: many",
