@@ -424,7 +424,10 @@ class StaleFiles(Growing):
         self.begin()
         new = self.run_.path("new.yaml", self.kith("first", "config", "get") + "guidedEdits: false\n")
         self.kith("first", "config", "apply", new)
+        for node in ("first", "second"):
+            self.edit(node, "apps:", "guidedEdits: false\napps:")
         self.assertIn("version 3 is current", self.apply("second").stdout)
+        self.assertIn("version 4 is current", self.apply("first").stdout)
 
     def test_a_newcomer_gets_the_current_revision_and_can_change_it(self):
         self.begin()

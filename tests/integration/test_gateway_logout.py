@@ -209,6 +209,11 @@ class WithoutLogoutEndpoint(IdentityTest):
             self.assertIn("still be signed in at your identity provider", text)
             self.assertEqual(prompt, expected, name)
 
+    def test_the_default_needs_no_logout_url(self):
+        config = {"compatibility": self.level, "connectors": [self.realm("plain").connector("plain", ORIGIN)]}
+        shown = config_keys.run_changed(self.run_, config, ["config", "show"]).stdout
+        self.assertIn(f"freshLogin: {'true' if self.level == '0.5' else 'false'}", shown)
+
     def test_a_provider_that_was_told_changes_neither(self):
         text, prompt = self.log_out_and_return("corp")
         self.assertNotIn("identity provider", text)

@@ -63,7 +63,8 @@ std::span<const LevelDefault> level_defaults() {
        .value = "true",
        .notice = "kith config apply refuses a node's own file that is older than the current version, and "
                  "kith config get prints the apps last",
-       .remedy = "edit what kith config get prints, add --base N, or set guidedEdits to false",
+       .remedy = "edit what kith config get prints, add --base N, or set guidedEdits to false in the current "
+                 "version and in each node's file",
        .beside = "configuration"},
       {.name = "okta_imported_groups",
        .release = Release::v0_5,
@@ -89,8 +90,7 @@ std::span<const LevelDefault> level_defaults() {
        .path = "singleLogout.freshLogin",
        .value = "true",
        .notice = "After a logout, a provider without a logout endpoint is asked for a fresh login",
-       .remedy = "To let its users straight back in, set singleLogout.freshLogin to false",
-       .beside = "logoutURL"},
+       .remedy = "To let its users straight back in, set singleLogout.freshLogin to false"},
       {.name = "api_judges_arguments",
        .release = Release::v0_5,
        .path = "apps.*.openapi.checkArguments",

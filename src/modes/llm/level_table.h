@@ -137,7 +137,7 @@ inline constexpr kith::config::LevelDefault kLlmDefaults[] = {
      .value = "true",
      .notice = "the fallback rules * and PROVIDER/* apply to the models that have no rule of their own, and "
                "an empty rule allows no fallback",
-     .remedy = "set llm.fallback.wildcards to false"},
+     .remedy = "remove such rules, or set llm.fallback.wildcards to false"},
 };
 
 consteval const kith::config::LevelRule& llm_rule(std::string_view name) {
