@@ -33,6 +33,7 @@ def copy_of(world: World, original: Node) -> Iterator[Node]:
 
 def start(world: World, copy: Node, is_alone: bool = False) -> None:
     config = world.plain_config(copy)
+    config.pop("tls", None)  # its listener is plain, and a profile with ACME needs one with TLS
     if not is_alone:
         world.topology.configure(world, copy, config)
     write_privately(copy.file, json.dumps(config))
