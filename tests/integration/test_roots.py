@@ -208,7 +208,8 @@ class SigningKeys(RootsTest):
 
         self.replace(a, "--publish", "0s", "--keep", "200ms")
         wait_until(lambda: all(len(roots_of(node)) == 1 for node in provider.nodes), 20, "the old roots end")
-        self.assertEqual(self.published(c) & before, set())
+        # The list goes by the clock, and the keys follow at the next tick.
+        wait_until(lambda: not self.published(c) & before, 5, "the old keys are withdrawn")
         self.assertIs(self.web.at(c).introspect(old["access_token"])["active"], False)
 
 
