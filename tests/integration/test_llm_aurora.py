@@ -48,7 +48,7 @@ class FilesTest(ProcessTest):
         self.assertEqual((llm["bodySizeLimit"], llm["timeout"], llm["combos"]), (2 << 20, "1m30s", {"on": ["a", "b"]}))
         self.assertEqual((llm["models"]["enabledByDefault"], llm["models"]["refreshInterval"]), (False, "2m"))
         self.assertEqual((llm["audit"]["enabled"], llm["audit"]["retentionDays"]), (False, 9))
-        self.assertEqual(llm["fallback"], {"mode": "auto", "rules": {"m": ["p/n"]}})
+        self.assertEqual(llm["fallback"], {"mode": "auto", "rules": {"m": ["p/n"]}, "wildcards": False})
         self.assertEqual((llm["passthrough"]["types"], llm["pools"]["all"]["members"]), (["vllm", "xai"], ["p"]))
         self.assertEqual((shown["providers"]["p"]["models"], shown["admin"]["ui_enabled"]), (["m"], False))
 
