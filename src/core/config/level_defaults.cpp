@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "config/level_rules.h"
+#include "config/tree_edit.h"
 
 namespace kith::config {
 namespace {
@@ -90,7 +91,8 @@ std::span<const LevelDefault> level_defaults() {
        .path = "singleLogout.freshLogin",
        .value = "true",
        .notice = "After a logout, a provider without a logout endpoint is asked for a fresh login",
-       .remedy = "To let its users straight back in, set singleLogout.freshLogin to false"},
+       .remedy = "To let its users straight back in, set singleLogout.freshLogin to false",
+       .implied_by = "connectors"},  // Kith's own providers log users out too
       {.name = "api_judges_arguments",
        .release = Release::v0_5,
        .path = "apps.*.openapi.checkArguments",
@@ -226,6 +228,8 @@ std::vector<BehaviorChange> apply_level_defaults(Node& root, Compatibility level
     const LevelRule rule = row.rule();
     const std::vector<std::string_view> steps = split(row.path, '.');
     const std::string key(steps.back());
+    if (!row.implied_by.empty() && node_at(root, row.implied_by) != nullptr)
+      set_default(root, row.path.substr(0, row.path.rfind('.')), {.kind = Node::Kind::map});
     std::vector<BlockAtPath> blocks{{&root, ""}};
     for (size_t i = 0; i + 1 < steps.size(); ++i) blocks = blocks_below(blocks, steps[i]);
     for (const BlockAtPath& block : blocks) {

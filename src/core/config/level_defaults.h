@@ -24,6 +24,8 @@ struct LevelDefault {
   std::string_view type{};  // of the blocks that have the key; "": all have it
   bool is_noted = true;  // false: it concerns no file that draws no warning, so it is not among the changes
   std::string_view beside{};  // a key without which the block does not get it
+  // A top-level key with which the row also applies if its block is missing. The path then has no *.
+  std::string_view implied_by{};
 
   LevelRule rule() const { return {name, release, RuleScope::from_its_level, notice, remedy, risk}; }
 };

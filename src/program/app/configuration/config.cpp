@@ -192,9 +192,6 @@ Loaded load_config(std::string_view text, const std::string& file, const config:
     derive_from_url(document.root, around, secrets);
     config::Reader reader(file, around, secrets, loaded.problems);
     prepare_routing_default(document.root);
-    // Kith's own providers log users out too, so the level's default must not depend on this block.
-    if (config::node_at(document.root, "connectors") != nullptr)
-      config::set_default(document.root, "singleLogout", {config::Node::Kind::map, {}, {}, {}, {}});
     for (BehaviorChange& change :
          config::apply_level_defaults(document.root, around.compatibility, all_level_defaults()))
       reader.note_change(std::move(change));

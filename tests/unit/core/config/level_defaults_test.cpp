@@ -49,6 +49,20 @@ TEST(LevelDefaults, leave_blocks_of_other_types_alone) {
   EXPECT_EQ(json::serialize(json_of_tree(root)), R"({"apps":[{"type":"a"},{"type":"b","slash":"last"},{}]})");
 }
 
+TEST(LevelDefaults, make_a_block_that_another_key_implies) {
+  const std::array rows{
+      LevelDefault{"implied", Release::v0_5, "logout.fresh", "first", "", "", "", "", true, "", "logins"}};
+  const auto filled = [&rows](std::string_view text) {
+    Problems problems;
+    Node root = parse_yaml(text, "kith.yaml", problems).root;
+    (void)apply_level_defaults(root, Compatibility::v0_5, rows);
+    return json::serialize(json_of_tree(root));
+  };
+  EXPECT_EQ(filled("logins: [a]"), R"({"logins":["a"],"logout":{"fresh":"first"}})");
+  EXPECT_EQ(filled("logins: [a]\nlogout: {fresh: last}"), R"({"logins":["a"],"logout":{"fresh":"last"}})");
+  EXPECT_EQ(filled("apps: []"), R"({"apps":[]})");
+}
+
 TEST(LevelDefaults, are_only_noted_at_a_lower_level) {
   const TreeWithDefaults kept = with_defaults("session: {cookie: {name: a}}", Compatibility::v0_4);
   EXPECT_EQ(kept.json, R"({"session":{"cookie":{"name":"a"}}})");
