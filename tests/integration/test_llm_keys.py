@@ -204,6 +204,14 @@ class Keys(ProcessTest):
         webhooks = dict.fromkeys(("llm.budgetWebhook.url", "llm.callWebhook.url"), "https://service.example.test/***")
         self.assertEqual(found, expected | webhooks)
 
+    def test_fallback_wildcards_are_shown_only_where_they_can_matter(self):
+        def fallback(**llm):
+            return self.shown({"compatibility": "0.5", "llm": {"enabled": True, **llm}})["llm"]["fallback"]
+
+        self.assertNotIn("wildcards", fallback())
+        self.assertIs(fallback(fallback={"rules": {"m": ["n"]}})["wildcards"], True)
+        self.assertIs(fallback(fallback={"rules": {"m": ["n"]}, "wildcards": False})["wildcards"], False)
+
     def test_no_key_of_the_schema_is_missing_here(self):
         schema = json.loads(subprocess.check_output([program(), "config", "schema"]))["properties"]
         keys = {key for block in BLOCKS for key in schema_leaves(schema[block], block)}

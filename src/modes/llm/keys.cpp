@@ -26,6 +26,7 @@ namespace {
 
 using config::Codec;
 using config::group;
+using config::Key;
 using config::key;
 using config::Keys;
 using config::optional_key;
@@ -222,6 +223,19 @@ Keys<PoolConfig> pool_keys() {
               "Passes over a member that rests, or whose circuit breaker is open.")};
 }
 
+// The level sets it only where the block fallback is, so a file without rules would show an untrue default.
+Key<LlmConfig> fallback_wildcards_key() {
+  Key<LlmConfig> made =
+      key("wildcards", &LlmConfig::has_fallback_wildcards, config::flag(),
+          "Lets the rules for * and provider/* apply, and an empty rule forbid a fallback.");
+  made.show = [show = made.show](const LlmConfig& llm) -> std::optional<json::value> {
+    const bool has_rules =
+        !llm.fallback_rules.empty() || !llm.overflow_rules.empty() || !llm.content_filter_rules.empty();
+    return has_rules || llm.has_fallback_wildcards ? show(llm) : std::nullopt;
+  };
+  return made;
+}
+
 Keys<LlmConfig> model_keys() {
   using L = LlmConfig;
   const auto modes = config::choice<FallbackMode>(
@@ -258,8 +272,7 @@ Keys<LlmConfig> model_keys() {
                "Likewise, for a prompt that is too long for the model."),
            key("onContentFilter", &L::content_filter_rules, config::map_of(model_names(), "a map of models"),
                "Likewise, for a prompt that the provider's content filter refuses."),
-           key("wildcards", &L::has_fallback_wildcards, config::flag(),
-               "Lets the rules for * and provider/* apply, and an empty rule forbid a fallback.")})};
+           fallback_wildcards_key()})};
 }
 
 // As a browser sends it. The scheme may be that of an extension or of a desktop application.
