@@ -14,7 +14,6 @@
 #include "app/versions/apply_advice.h"
 #include "app/versions/base_line.h"
 #include "app/versions/shared_part.h"
-#include "config/level_rules.h"
 #include "config/tree_json.h"
 #include "config/typing.h"
 #include "http/message.h"
@@ -99,6 +98,13 @@ bool is_file_of_a_node(const std::string& file, const std::string& config, const
   const std::string usual = std::filesystem::path(file).replace_extension(".yaml").string();
   if (path_of(file) != path_of(config) && usual != file && files.exists(usual)) return false;
   return files.exists(cluster_file) || (!socket.empty() && path_of(default_socket(file)) == path_of(socket));
+}
+
+std::string with_apps_last(const std::string& text) {
+  config::Problems problems;
+  const json::value settings =
+      config::json_of_tree(config::parse_yaml(text, "", problems, kConfigurationLimits).root);
+  return problems.empty() && settings.is_object() ? text_to_edit(settings.get_object()) : text;
 }
 
 void note_base(Shell& shell, const std::string& file, const std::string& text) {
@@ -258,11 +264,7 @@ int NodeCommands::get_config() {
     shell_.out << kBaseLineStart
                << base_name(find_uint(*body, "version").value_or(0), find_string(*body, "hash")) << '\n';
   const std::string text(find_string(*body, "text"));
-  config::Problems problems;
-  const json::value settings =
-      config::json_of_tree(config::parse_yaml(text, "", problems, kConfigurationLimits).root);
-  const bool is_reordered = body->contains("guided_edits") && problems.empty() && settings.is_object();
-  shell_.out << (is_reordered ? text_to_edit(settings.get_object()) : text);
+  shell_.out << (body->contains("guided_edits") ? with_apps_last(text) : text);
   return kDone;
 }
 
