@@ -146,6 +146,9 @@ void check_config(const Config& config, config::Reader& reader) {
   http::check(reader, gateway.http, gateway.tls);
   if (gateway.session.store == SessionConfig::Store::redis) checker.check_session_cache();
   checker.check_admin();
+  // Beside the block configuration, the level may have written this key.
+  if (reader.has("guidedEdits") && !reader.has("configuration"))
+    reader.warn_at("guidedEdits", "has no effect at a node whose configuration.source is not cluster");
   check_reach(config, reader);
   identity::check(reader, gateway.connectors, gateway.tls);
   std::vector<std::string_view> unencrypted;

@@ -2087,6 +2087,15 @@ TEST(Keys, a_password_that_crosses_the_network_in_the_clear_is_warned_of) {
   EXPECT_FALSE(warned("addresses: ['127.0.0.1:6379', '[::1]:6379', 'localhost:6379'], password: pw"));
 }
 
+TEST(Keys, guided_edits_are_warned_of_where_a_node_takes_no_revisions) {
+  auto warned = [](const std::string& text) {
+    return lines(load(text).problems).find("guidedEdits: has no effect") != std::string::npos;
+  };
+  EXPECT_TRUE(warned("guidedEdits: true"));
+  EXPECT_FALSE(warned("guidedEdits: true\nconfiguration: {source: cluster}"));
+  EXPECT_FALSE(warned("compatibility: '0.5'\nconfiguration: {source: file}"));
+}
+
 TEST(Keys, an_expression_that_looks_like_the_beginning_of_paths_is_warned_of) {
   auto warned = [](const std::string& location) {
     Loaded loaded =
