@@ -49,6 +49,7 @@ class Changes(AgentTest):
             mcp.proxy_app("ledger", cls.ledger.url, outbound=exchange),
             mcp.proxy_app("notes", cls.notes.url, outbound={"type": "oauth"}),
         ]
+        config["mcpProvider"]["lastingSubscriptions"] = True
         if cls.change:
             cls.change(config)
 

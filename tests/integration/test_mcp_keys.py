@@ -29,6 +29,7 @@ PROVIDER = {
     "authorization": {"oauth": {**OAUTH, "servers": [{**SERVER, "tokenValidation": VALIDATION}]}},
     "accountsURL": "https://mcp.example.test",
     "urlElicitationError": False,
+    "lastingSubscriptions": True,
     "approvalWebhook": {"url": "https://a.test/s3cret", "timeout": "3s", "tls": "own"},
     "maxRequestBytes": 2048,
     "maxResponseBytes": 4096,

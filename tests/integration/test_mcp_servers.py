@@ -279,7 +279,7 @@ class ChangesTest(Unshared, GatewayTest):
         self.apps["more"] = more.url
         self.reload()
         self.assertEqual({one["method"] for one in stream.all()}, {CHANGED})
-        self.assertEqual([listen.next()["method"] for _ in range(2)][-1], CHANGED)
+        self.assertEqual([one.get("method") for one in listen.all()][-2:], [CHANGED, None])
         self.assertIn("more_echo", client.tools())
         self.assertEqual(self.opened(away.http("GET")).next()["method"], CHANGED)
         wait_until(lambda: more.streams, 20, "the stream of the new server")

@@ -150,6 +150,13 @@ std::span<const LevelDefault> level_defaults() {
        .notice =
            "an approval of an MCP call can be given and used for 12 hours, and a refusal stands as long",
        .remedy = "set the approval's lifetime to 10m"},
+      {.name = "mcp_lasting_subscriptions",
+       .release = Release::v0_5,
+       .path = "mcpProvider.lastingSubscriptions",
+       .value = "true",
+       .notice = "a subscriptions/listen stream stays open when the MCP servers change",
+       .remedy =
+           "if a client waits for its end to subscribe anew, set mcpProvider.lastingSubscriptions to false"},
       {.name = "mcp_links_by_request",
        .release = Release::v0_5,
        .path = "mcpProvider.urlElicitationError",

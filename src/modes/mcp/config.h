@@ -87,6 +87,7 @@ struct ProviderConfig final : gateway::ModeConfig {
   std::string accounts_url;  // "" = the origin of the first audience
 
   bool elicits_by_error = true;  // methods/prompt.h
+  bool has_lasting_subscriptions = false;
   std::optional<gateway::OutsideService> approval_webhook;
   bool audits_approved_arguments = false;
 

@@ -164,6 +164,8 @@ Keys<ProviderConfig> provider_keys() {
           "that of the first audience."),
       key("urlElicitationError", &P::elicits_by_error, flag(),
           "Gives a session its link in the error -32042, which headless clients drop, and not in a request."),
+      key("lastingSubscriptions", &P::has_lasting_subscriptions, flag(),
+          "Keeps a `subscriptions/listen` stream open when the servers change, and does not complete it."),
       optional_key("approvalWebhook", &P::approval_webhook, gateway::outside_service(),
                    "Hears of each call that waits for an approval, and of each decision."),
       key("auditApprovedArguments", &P::audits_approved_arguments, flag(),

@@ -346,13 +346,15 @@ std::string take_announcements(Feed& feed) {
   return frames;
 }
 
+bool is_lasting(const Call& call) { return call.is_modern && call.services.config.has_lasting_subscriptions; }
+
 // A reload has changed the servers, and the client's next stream follows the new ones. On the SSE transport
-// the session would end with it. A modern client's stream moves, once its loop has the new configuration.
+// the session would end with it. A lasting stream moves, once its loop has the new configuration.
 bool is_outdated(const Feed& feed) {
   const Services& services = feed.call.services;
   if (feed.call.session->kind == Session::Kind::sse || services.state.has_lineup_of(services.provider))
     return false;
-  return !feed.call.is_modern || services.state.present_like(services) != &services;
+  return !is_lasting(feed.call) || services.state.present_like(services) != &services;
 }
 
 // Tells a modern client that its subscription has ended in order.
@@ -378,7 +380,7 @@ Task<Result<void>> write_events(Feed& feed, std::string text) {
       std::string().swap(text);
       continue;
     }
-    feed.moves = is_over && call.is_modern;
+    feed.moves = is_over && is_lasting(call);
     if (feed.moves) co_return Result<void>();
     if (is_over) call.halt(Call::Halt::restart);
     if (is_last || is_over) break;
@@ -463,8 +465,8 @@ Task<std::vector<Strings>> subscribed_resources(Feed& feed, const Strings& wante
   co_return uris;
 }
 
-// A subscriptions/listen. Clients do not open another when it ends, so it goes from one configuration to the
-// next for as long as each grants all that was acknowledged.
+// A subscriptions/listen. Most clients do not open another when it ends, so a lasting one goes from one
+// configuration to the next for as long as each grants all that was acknowledged.
 struct Listener {
   enum class State : uint8_t { fresh, moves, refused, ended };
   State state = State::fresh;
