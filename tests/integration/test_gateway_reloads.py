@@ -79,6 +79,26 @@ class Streams(ReloadTest):
         self.assert_open(talks["redeployed"])
 
 
+class UntrustedProxy(ReloadTest):
+    def log_in(self, headers):
+        browser = self.browser(self.made)
+        action, _, fields = browser.open("/echo").form()
+        form = {**fields, "username": "alice", "password": PASSWORD}
+        self.assertEqual(browser.follow(browser.request("POST", action, form, headers)).status, 200)
+
+    def test_a_login_through_it_is_warned_of_until_it_is_trusted(self):
+        trusted, forwarded = [], {"X-Forwarded-For": "192.0.2.7"}
+        self.start(lambda config, _node: config["http"].update(trustedProxies=trusted))
+        self.log_in({})
+        self.browser(self.made).get("/echo", headers=forwarded)
+        self.assertNotIn("proxy_untrusted", self.kith("status").stdout)
+        self.log_in(forwarded)
+        self.assertRegex(self.kith("status").stdout, r"through a proxy at 127\.[\d.]+, which Kith does not trust")
+        trusted.append("127.0.0.0/8")
+        self.reload()
+        self.assertNotIn("proxy_untrusted", self.kith("status").stdout)
+
+
 class ForwardAuth(ReloadTest):
     """The application behind the app for all hosts responds with 200 to every path."""
 

@@ -4,6 +4,7 @@
 #include "gateway/notices.h"
 #include "identity/cached.h"
 #include "identity/connector.h"
+#include "identity/oidc/metadata.h"
 
 namespace kith::gateway {
 namespace {
@@ -42,6 +43,16 @@ void note_denied(const RequestContext& context, int status, std::string_view cau
   note_request(context, std::move(facts));
 }
 
+// A proxy on the internet is the user's own, and nobody should be advised to trust it.
+void note_untrusted_proxy(const RequestContext& context) {
+  if (context.login_log == nullptr || context.client.peer_trusted) return;
+  const http::Headers& headers = context.request().headers;
+  if (!headers.find("X-Forwarded-For") && !headers.find("Forwarded")) return;
+  const std::string address = context.client.address.text();
+  if (identity::oidc::reach_of(address) != identity::oidc::Reach::internet)
+    context.login_log->note_outage(kUntrustedProxyOutage, address, context.now);
+}
+
 }  // namespace
 
 LoginLog::Facts login_facts(const identity::Identity& who) {
@@ -55,6 +66,7 @@ void note_login(const RequestContext& context, LoginLog::Facts facts) {
     context.login_log->end_outage(std::string(context.connector->name()), LoginLog::Use::credentials);
     context.login_log->end_outage(wrong_address_outage(context.connector->name()));
   }
+  note_untrusted_proxy(context);
   note_request(context, std::move(facts));
 }
 

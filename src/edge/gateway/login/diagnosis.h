@@ -21,6 +21,10 @@ std::string diagnose_missing_login_cookie(const RequestContext& context);
 // can have this name.
 inline constexpr const char* kPlainHttpOutage = "plain HTTP";
 
+// Likewise, the one whose cause is the address of the last proxy that passed a login on without being
+// trusted.
+inline constexpr const char* kUntrustedProxyOutage = "untrusted proxy";
+
 // Likewise, the outage of a connector whose provider does not know the address of its documents.
 inline std::string wrong_address_outage(std::string_view connector) {
   return std::string(connector) + " at a wrong address";

@@ -6,6 +6,7 @@
 #include "base/in_words.h"
 #include "base/readable.h"
 #include "base/text.h"
+#include "gateway/client_address.h"
 #include "gateway/login/diagnosis.h"
 #include "gateway/login/group_gaps.h"
 #include "gateway/mode_config.h"
@@ -49,10 +50,21 @@ constexpr metrics::WarningKind kRefreshesFailing{"refreshes_failing", metrics::S
 constexpr metrics::WarningKind kLoginOverPlainHttp{
     "login_over_plain_http", metrics::Severity::warning,
     "Serve that host over HTTPS, and redirect HTTP there. For a test, set session.cookie.disableSecure."};
+constexpr metrics::WarningKind kUntrustedProxy{
+    "proxy_untrusted", metrics::Severity::warning,
+    "If that is your proxy or load balancer, add it to http.trustedProxies and reload. Until then, all its "
+    "users share one address in limits, rules and logs."};
 constexpr metrics::WarningKind kGroupsMissing{
     "groups_missing", metrics::Severity::warning,
     "Let the provider send the claim groups, and write groups in rules as it sends them. A login with such "
     "groups ends the warning."};
+
+bool is_trusted_proxy(const gateway::GatewayConfig& gateway, const std::string& address) {
+  gateway::TrustedProxies trusted;
+  for (const std::string& network : gateway.http.trusted_proxies) (void)trusted.add(network);
+  const Result<IpAddress> parsed = IpAddress::parse(address);
+  return parsed && trusted.contains(*parsed);
+}
 
 bool has_text_in_rules(const gateway::PolicyConfig& policy, std::string_view text) {
   for (const gateway::Rule& rule : policy.rules)
@@ -115,6 +127,10 @@ void warn_of_outages(const identity::LoginLog& logins, const gateway::GatewayCon
       plain.count > 0 && now - plain.last <= kOutageShownFor && !gateway.session.cookie.disable_secure)
     warnings.push_back({kLoginOverPlainHttp, "a login at " + printable(plain.cause) +
                                                  " began over plain HTTP, where it cannot finish"});
+  if (const identity::LoginLog::Outage proxy = logins.outage_of(gateway::kUntrustedProxyOutage);
+      proxy.count > 0 && now - proxy.last <= kOutageShownFor && !is_trusted_proxy(gateway, proxy.cause))
+    warnings.push_back(
+        {kUntrustedProxy, "a login came through a proxy at " + proxy.cause + ", which Kith does not trust"});
   for (const identity::ConnectorConfig& entry : gateway.connectors) {
     const std::string name(identity::connector_name(entry));
     if (std::string gap = gateway::diagnose_groups(logins, gateway, name, now); !gap.empty())
