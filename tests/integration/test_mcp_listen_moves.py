@@ -20,6 +20,7 @@ class Moves(GatewayTest):
     @classmethod
     def configure(cls, config):
         config["apps"].append(mcp.proxy_app("files", cls.upstream.url, rateLimits=[{"requests": 1, "window": "24h"}]))
+        config["mcpProvider"]["lastingSubscriptions"] = True
         if cls.change:
             cls.change(config)
 
@@ -46,6 +47,16 @@ class Moves(GatewayTest):
             del config["apps"][-1]["rateLimits"]
 
         self.reload(replace_issuer)
+        self.assertEqual(stream.all()[-1]["result"]["resultType"], "complete")
+
+    def test_it_ends_at_a_change_that_also_turns_the_key_off(self):
+        stream, more = self.listen(self.token()), self.server()
+
+        def add_server(config):
+            config["apps"].append(mcp.proxy_app("more", more.url))
+            config["mcpProvider"]["lastingSubscriptions"] = False
+
+        self.reload(add_server)
         self.assertEqual(stream.all()[-1]["result"]["resultType"], "complete")
 
     def test_it_is_not_counted_again_by_a_rate_limit(self):

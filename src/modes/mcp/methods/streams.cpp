@@ -526,6 +526,7 @@ Task<void> listen_anew(Services& present, const Call& first, Listener& listener)
   // verify_again() checks no signature, and takes an issuer whose metadata is still unread for any other.
   const bool is_foreign = !first.principal->local && !first.principal->key;
   if (is_foreign && listed_issuers(present.config) != listed_issuers(first.services.config)) co_return;
+  if (!present.config.has_lasting_subscriptions) co_return;
   const Result<PrincipalPtr> found = co_await present.tokens.verify_again(first.principal);
   if (!found || !present.config.stream_enabled || present.lacks_required_scopes(**found)) co_return;
   gateway::UnderWay* under_way = present.node.under_way;
