@@ -57,7 +57,7 @@ def linters(names: list[str], everything: list[str]) -> dict[str, Check]:
         "eslint": command(eslint, ending(names, *SCRIPTS)),
         "flake8": command(FLAKE8, ending(names, ".py")),
         "shellcheck": command(["shellcheck", "--external-sources"], shell),
-        "co_await": command(["bash"], [name for name in everything if name == "tools/dev/lint.sh"]),
+        "compilers": command(["bash"], [name for name in everything if name == "tools/dev/lint.sh"]),
     }
     for project in ending(names, "/tsconfig.json"):
         if not project.startswith("tests/"):

@@ -154,7 +154,8 @@ std::span<const Gateway::OwnEndpoint> Gateway::own_endpoints(Stage stage) {
     static_assert(std::ranges::is_sorted(kTable, {}, &OwnEndpoint::stage));
     std::array<std::span<const OwnEndpoint>, static_cast<size_t>(Stage::with_checked_user) + 1> rows;
     for (size_t i = 0; i < rows.size(); ++i)
-      rows[i] = std::ranges::equal_range(kTable, static_cast<Stage>(i), {}, &OwnEndpoint::stage);
+      rows[i] = {std::ranges::lower_bound(kTable, static_cast<Stage>(i), {}, &OwnEndpoint::stage),
+                 std::ranges::upper_bound(kTable, static_cast<Stage>(i), {}, &OwnEndpoint::stage)};
     return rows;
   }();
   return kOfStage[static_cast<size_t>(stage)];
