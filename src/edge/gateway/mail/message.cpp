@@ -102,7 +102,8 @@ MailMessage compose_mail(const GatewayConfig& config, const Mail& mail, std::str
   const std::string site = config.pages.site_name.empty() ? host_of_url(config.url) : config.pages.site_name;
   MailMessage message{.id = std::move(id), .date = now, .kind = mail.kind};
   if (config.mail) message.from = config.mail->sender();
-  message.from.name = as_mail_line(message.from.name.empty() ? config.pages.site_name : message.from.name);
+  message.from.name = as_mail_line(message.from.name.empty() ? config.pages.site_name : message.from.name,
+                                   kMaxMailTitleBytes);
   message.to = {as_mail_line(mail.name, kMaxMailTitleBytes), mail.to};
   message.subject = as_mail_line((site.empty() ? "" : site + ": ") + say(mail.subject), kMaxMailTitleBytes);
   message.link = as_mail_line(mail.link, mail.link.size());
