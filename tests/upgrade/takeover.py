@@ -74,9 +74,13 @@ def without_charges(report):
     if not isinstance(report, dict):
         return report
     shown = {name: without_charges(value) for name, value in report.items()}
+    source, _, details = (shown.get("cost_source") or "").partition(" ")
+    if details and "plain" in json.loads(details):  # release 0.2.0 shows them within the source
+        shown["cost_source"] = source
     if isinstance(shown.get("billed"), str):
-        details = json.loads(shown["billed"])
-        rest = {name: value for name, value in details.items() if name not in ("charged", "budgets")}
+        rest = {
+            name: value for name, value in json.loads(shown["billed"]).items() if name not in ("charged", "budgets")
+        }
         shown["billed"] = None if "plain" in rest else json.dumps(rest, separators=(",", ":"))
     return shown
 
