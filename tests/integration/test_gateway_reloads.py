@@ -98,6 +98,12 @@ class UntrustedProxy(ReloadTest):
         self.reload()
         self.assertNotIn("proxy_untrusted", self.kith("status").stdout)
 
+    def test_nobody_is_advised_to_trust_it_beside_the_proxy_protocol(self):
+        self.start(lambda config, _node: config["http"].update(proxyProtocol=True, trustedProxies=["192.0.2.1"]))
+        self.log_in({"X-Forwarded-For": "192.0.2.7"})
+        self.assertRegex(status := self.kith("status").stdout, "^a is up")
+        self.assertNotIn("proxy_untrusted", status)
+
 
 class ForwardAuth(ReloadTest):
     """The application behind the app for all hosts responds with 200 to every path."""

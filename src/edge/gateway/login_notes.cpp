@@ -43,9 +43,11 @@ void note_denied(const RequestContext& context, int status, std::string_view cau
   note_request(context, std::move(facts));
 }
 
-// A proxy on the internet is the user's own, and nobody should be advised to trust it.
+// A proxy on the internet is the user's own, and nobody should be advised to trust it. With the PROXY
+// protocol the peer is the user, or a proxy that would have to speak it once it is trusted.
 void note_untrusted_proxy(const RequestContext& context) {
   if (context.login_log == nullptr || context.client.peer_trusted) return;
+  if (context.routes.config.http.proxy_protocol) return;
   const http::Headers& headers = context.request().headers;
   if (!headers.find("X-Forwarded-For") && !headers.find("Forwarded")) return;
   const std::string address = context.client.address.text();

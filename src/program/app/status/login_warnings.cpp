@@ -52,8 +52,9 @@ constexpr metrics::WarningKind kLoginOverPlainHttp{
     "Serve that host over HTTPS, and redirect HTTP there. For a test, set session.cookie.disableSecure."};
 constexpr metrics::WarningKind kUntrustedProxy{
     "proxy_untrusted", metrics::Severity::warning,
-    "If that is your proxy or load balancer, add it to http.trustedProxies and reload. Until then, all its "
-    "users share one address in limits, rules and logs."};
+    "All its users share one address in limits, rules and logs. If it is your proxy, and itself writes "
+    "X-Forwarded-For, add it to http.trustedProxies and reload. A balancer that only passes bytes also needs "
+    "http.proxyProtocol, or clients could choose their address."};
 constexpr metrics::WarningKind kGroupsMissing{
     "groups_missing", metrics::Severity::warning,
     "Let the provider send the claim groups, and write groups in rules as it sends them. A login with such "
