@@ -52,7 +52,7 @@ def _import(name: str, via: Node) -> dict[str, Any]:
 @part.act()
 def import_user(world: World, via: Node) -> None:
     """The operator imports a user with a subject, claims and a weak hash at {via}."""
-    need(not world.has_old_node)  # the previous release has no import, and its members make the others refuse one
+    need(not world.has_old_node)  # the previous release has no import, and cannot keep this user's fields
     name = f"moved-{secrets.token_hex(4)}"
     report = _import(name, via)
     if not report["applied"]:
