@@ -43,6 +43,7 @@ def rotate_master_key(world: World) -> None:
 def rotate_mesh_key(world: World) -> None:
     """The operator changes the pre-shared key on all nodes."""
     need(world.members(world.nodes[0]))
+    need(not any(node.lacks_secret for node in world.nodes))  # it would refuse the reload, and keep the former key
     is_watched = world.is_whole and not world.is_disturbed and "clusters" in json.loads(world.nodes[0].file.read_text())
     former = _offered_keys(world) if is_watched else set()
     world.set_secret("mesh-key")
