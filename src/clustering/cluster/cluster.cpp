@@ -346,8 +346,9 @@ runtime::Task<void> Cluster::stop() {
   writes_.stop();
   gather_timer_.reset();
   turn_end_.reset();
-  save_members_last();
+  // No start waits for a member that has left, so what it has handed over must be on the disk first.
   if (state_journal_) co_await state_journal_->close();
+  save_members_last();
   if (journal_) {
     pump_replication();
     bool kept = co_await journal_->close(ports_.loop.now() + kLastWords);
