@@ -104,6 +104,9 @@ class ControlPlane final : public part::Group {
   // For what the node knows about its members and the rows do not: a sentence, or nothing.
   void watch_members(std::function<std::string()> concern) { members_concern_ = std::move(concern); }
   std::string members_concern() const { return members_concern_ ? members_concern_() : ""; }
+  void watch_withdrawals(std::function<bool(const NodeId&)> tells) { is_withdrawn_ = std::move(tells); }
+  // Tells whether a member, or this node, has said that it has withdrawn.
+  bool is_withdrawn(const NodeId& member) const { return is_withdrawn_ && is_withdrawn_(member); }
   // Before start(). They outlive every request, and are for any thread. Null until then.
   void set_users(const KnownUsers& users) { users_ = &users; }
   const KnownUsers* users() const { return users_; }
@@ -166,6 +169,7 @@ class ControlPlane final : public part::Group {
   PresentRoutes routes_;
   std::function<uint64_t()> requests_;
   std::function<std::string()> members_concern_;
+  std::function<bool(const NodeId&)> is_withdrawn_;
   runtime::Notifier changes_{ports_.loop};
   runtime::Subscription rows_changed_, peers_changed_;
 };

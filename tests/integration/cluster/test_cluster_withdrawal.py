@@ -201,6 +201,20 @@ class Seeds(WithdrawalTest):
         self.await_warnings(a)
 
 
+class InTheAdminApi(RosterTest):
+    def test_the_list_of_nodes_marks_one_that_has_withdrawn(self):
+        a, *others = self.start("abc", level="0.6")
+
+        def marked():
+            return [node["node_name"] for node in a.api.get("/cluster/nodes") if node.get("withdrawn")]
+
+        self.assertEqual(marked(), [])
+        for number, names in ((signal.SIGSTOP, ["a"]), (signal.SIGCONT, [])):
+            for node in others:
+                node.process.signal(number)
+            wait_until(lambda: marked() == names, 30, marked, 0.2)
+
+
 class Replacements(RosterTest):
     def test_a_dead_node_is_forgotten_once_a_new_one_has_joined(self):
         a, b, c = self.start("abc", level="0.5", forget_replaced_after="1s")

@@ -2057,6 +2057,7 @@ export interface components {
       mesh_id: string;
       incarnation?: string;
       state: string;
+      withdrawn?: boolean;
       version: string;
       rtt_ms: number | null;
       rows_lag_ms: number | null;

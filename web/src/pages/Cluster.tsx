@@ -10,7 +10,7 @@ import { Chart, COLORS, type Line } from "../ui/Chart";
 import { Confirm, toast } from "../ui/dialogs";
 import { count, FAILOVER_MODES, label, milliseconds, NONE, short, text } from "../ui/format";
 import { type Column, PagedTable } from "../ui/Table";
-import { toneOf, Topology } from "./Topology";
+import { stateOf, toneOf, Topology } from "./Topology";
 
 const LAG: Line[] = [
   { name: "Longest lag", color: COLORS[2], value: (point) => point.lagMs },
@@ -45,7 +45,7 @@ const COLUMNS: Column<Node>[] = [
     cell: (node) => (
       <>
         <Badge tone={toneOf(node)}>{label(node.status)}</Badge>{" "}
-        {node.state !== "ready" && <span className="muted">{node.state}</span>}
+        {stateOf(node) !== "ready" && <span className="muted">{stateOf(node)}</span>}
       </>
     ),
   },

@@ -6,9 +6,11 @@ import { count, short } from "../ui/format";
 // Beyond this many nodes each is a dot.
 const MAX_TILES = 36;
 
+export const stateOf = (node: Node) => (node.state === "ready" && node.withdrawn ? "withdrawn" : node.state);
+
 export function toneOf(node: Node): Tone {
   if (node.status === "offline") return node.state === "left" ? "plain" : "bad";
-  return node.state === "ready" ? "good" : "warn";
+  return stateOf(node) === "ready" ? "good" : "warn";
 }
 
 function groupBy(nodes: Node[], field: "region" | "zone"): [string, Node[]][] {
@@ -21,7 +23,7 @@ const onlineOf = (nodes: Node[]) =>
   `${count(nodes.filter((node) => node.status === "online").length)} of ${count(nodes.length)} online`;
 
 function Tile({ node, rate }: { node: Node; rate?: number }) {
-  const activity = node.state === "ready" && rate !== undefined ? `${short(rate)} req/s` : node.state;
+  const activity = stateOf(node) === "ready" && rate !== undefined ? `${short(rate)} req/s` : stateOf(node);
   return (
     <div className={`node ${toneOf(node)}`}>
       <b>{node.node_name}</b>
@@ -38,7 +40,7 @@ function Dots({ nodes }: { nodes: Node[] }) {
         <i
           key={node.mesh_id}
           className={`${toneOf(node)} ${node.leader ? "leader" : ""}`}
-          title={`${node.node_name}: ${node.status}, ${node.state}`}
+          title={`${node.node_name}: ${node.status}, ${stateOf(node)}`}
         />
       ))}
     </div>

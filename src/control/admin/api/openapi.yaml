@@ -1458,6 +1458,7 @@ components:
         mesh_id: {type: string}
         incarnation: {type: string, description: It changes with each start.}
         state: {type: string, description: "joining, ready or draining; why it went if it is offline."}
+        withdrawn: {type: boolean, description: It says that it has withdrawn. Its `state` is still `ready`.}
         version: {type: string}
         rtt_ms: {type: [number, "null"]}
         rows_lag_ms:

@@ -85,6 +85,7 @@ std::vector<json::object> list_nodes(ControlPlane& plane) {
   for (const membership::Member& member : cluster->members()) {
     nodes.push_back(describe_member(plane, member));
     nodes.back()["leader"] = leadership.runs() && leader == member.record.id;
+    nodes.back()["withdrawn"] = plane.is_withdrawn(member.record.id);
   }
   for (const storage::Replicator::Peer* peer : plane.replicator()->gone()) {
     nodes.push_back(describe_node(peer->record, peer->info, peer->heard));

@@ -182,6 +182,7 @@ Result<void> Node::attach_control_plane() {
   plane_->offer<gateway::DashboardLink>(*link);
   plane_->keep(std::move(link));
   plane_->watch_members([this] { return clusters_.other_configurations(); });
+  plane_->watch_withdrawals([this](const NodeId& member) { return clusters_.withdrawn.is_said_by(member); });
   admin::serve_traffic(*control_, {.loop = runtime_.control(),
                                    .node_id = plane_->node_id(),
                                    .routes = routes,
