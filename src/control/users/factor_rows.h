@@ -25,6 +25,7 @@ class FactorRows final : public identity::FactorStore {
   bool has_credential(std::string_view credential_id) const override;
   runtime::Task<Result<void>> change(runtime::Loop& here, identity::FactorChange change) override;
   void note_use(const identity::FactorOwner& owner, const identity::Factor& factor) override;
+  bool is_from_before_reset(const identity::Identity& user, WallTime made) const override;
   runtime::Task<bool> may_take_codes(runtime::Loop& here, const identity::FactorOwner& owner) const override;
   void keep_login(const identity::Identity& identity, WallTime confirmed) override;
   std::optional<identity::Identity> find_login(const identity::FactorOwner& owner,
@@ -33,8 +34,6 @@ class FactorRows final : public identity::FactorStore {
   // Called when a directory or provider has confirmed the user. Updates the login that keep_login() has
   // stored, if there is one.
   void note_check(const identity::Identity& present, WallTime when);
-  // Whether the second factor of this login, or a key that was created at `made`, predates a factor reset.
-  bool is_from_before_reset(const identity::Identity& user, WallTime made) const;
 
   // The methods below run on the control loop.
   //

@@ -170,6 +170,13 @@ def make_key(person):
     return made.json()["value"]
 
 
+def listed_keys(test, person):
+    """The ids that the person sees, and those that an administrator sees on the person's page."""
+    own = person.browser.request("GET", "/.kith/account/api", None, SCRIPT).json()["llm"]["keys"]
+    shown = json.loads(test.provider.command("users", "show", person.name, "-o", "json"))["llm_keys"]
+    return [key["id"] for key in own], [key["id"] for key in shown]
+
+
 def personal_key(test, person):
     api = Api(test.node.http_port, make_key(person))
     return lambda: api.send("GET", "//v1/models").status == 200
@@ -480,6 +487,7 @@ class AtADirectory(Crossing, recheck.Directory):
         self.reset("careful")
         self.password = "another password"
         owner = recheck.Person(self, "careful")
+        self.until(lambda: listed_keys(self, owner) == ([], []), "the former key is listed no more")
         own = [use(self, owner) for use in (session, personal_key, admin_token, refresh_token)]
         self.assertEqual([works() for works in stolen], [False] * 3)
         checks = self.checks("present")
@@ -774,7 +782,24 @@ class OfFactors(WithFactors):
 
 @slow("enrolls a user for each way")
 class FactorsAtADirectory(OfFactors, AtADirectory):
-    pass
+    names = [*AtADirectory.names, "lister"]
+
+    def test_a_key_that_a_reset_has_ended_is_not_listed_and_takes_no_room(self):
+        def stored():
+            return [key["id"] for key in self.admin.get("/personal-keys?search=lister")]
+
+        person = types.SimpleNamespace(name="lister", browser=self.enroll("lister"))
+        make_key(person)
+        former = stored()
+        self.assertEqual(listed_keys(self, person), (former, former))
+        self.users("reset-factors", "lister")
+        self.assertEqual(self.users("show", "lister")["llm_keys"], [])
+        person.browser = self.enroll("lister")
+        self.assertEqual(listed_keys(self, person), ([], []))
+        self.assertTrue(personal_key(self, person)())
+        [present] = stored()
+        self.assertEqual(listed_keys(self, person), ([present], [present]))
+        self.assertNotIn(present, former)
 
 
 @slow("enrolls a user for each way")

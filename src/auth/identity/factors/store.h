@@ -86,6 +86,8 @@ class FactorStore {
   // Completes when the disk and the members have it, or cannot take it. Fails with limit.
   virtual runtime::Task<Result<void>> change(runtime::Loop& here, FactorChange change) = 0;
   virtual void note_use(const FactorOwner& owner, const Factor& factor) = 0;
+  // Tells whether the second factor of this login, or a key that was created at `made`, predates a reset.
+  virtual bool is_from_before_reset(const Identity& user, WallTime made) const = 0;
   // False while nodes beyond a partition may take the same codes. The owner outlives the task.
   virtual runtime::Task<bool> may_take_codes(runtime::Loop& here, const FactorOwner& owner) const = 0;
 

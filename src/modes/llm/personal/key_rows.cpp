@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "gateway/session/packed_identities.h"
+#include "identity/factors/store.h"
 #include "modes/llm/rows/fields.h"
 
 namespace kith::modes::llm {
@@ -17,6 +18,15 @@ PersonalKey::PersonalKey(rows::RowPtr key_row) : row(std::move(key_row)), fields
 WallTime PersonalKey::ends(Duration lifetime) const {
   const auto stated_ms = static_cast<int64_t>(count_at(fields, "ends_ms"));
   return from_unix_ms(std::min<int64_t>(stated_ms, row->created_ms + lifetime / 1ms));
+}
+
+bool PersonalKey::is_revoked(const identity::Users* users, const identity::Identity& holder) const {
+  using identity::Refusal;
+  const identity::Holding holding{identity::Credential::personal_key, from_unix_ms(row->created_ms)};
+  const Refusal refusal = identity::decide_user(users, holder, holding).refusal;
+  // A key whose holder only lacks a factor works again once they have signed in with one.
+  if (refusal == Refusal::second_factor) return users->factors()->is_from_before_reset(holder, holding.made);
+  return refusal == Refusal::revoked || refusal == Refusal::password_changed;
 }
 
 bool PersonalKey::expires_soon(Duration lifetime, WallTime now) const {

@@ -7,6 +7,7 @@
 
 #include "admin/control_plane.h"
 #include "gateway/session/session_body.h"
+#include "identity/users.h"
 #include "modes/llm/rows/kinds.h"
 
 namespace kith::modes::llm {
@@ -25,6 +26,9 @@ struct PersonalKey {
   // it.
   WallTime ends(Duration lifetime) const;
   json::object view(Duration lifetime) const;  // as users and operators see it
+  // Tells whether a disable, a new password or a reset of factors has ended it for good. Such a key stays
+  // stored for a while. users: may be null.
+  bool is_revoked(const identity::Users* users, const identity::Identity& holder) const;
   // Says whether it is time to tell the holder of its end. Nobody is told of a key that lasts only a day.
   bool expires_soon(Duration lifetime, WallTime now) const;
   // Its next version, which works for an hour at most.

@@ -173,12 +173,19 @@ void give_tools(json::object& fields, Strings tools, const PersonalKey* former) 
   if (former != nullptr) fields["first_key_id"] = first_key_id(former->row->id, former->fields);
 }
 
-// Moves the expired ones out of `own`, as deletions.
-void sweep_keys(std::vector<PersonalKey>& own, Duration lifetime, WallTime now, PersonalChange& change) {
-  const auto is_expired = [&](const PersonalKey& one) { return now >= one.ends(lifetime); };
-  for (const PersonalKey& one : own)
-    if (is_expired(one)) change.versions.push_back(personal_row(one.row.get(), one.row->id, "", now));
-  std::erase_if(own, is_expired);
+// Moves the expired and the revoked ones out of `own`, as deletions.
+void sweep_keys(std::vector<PersonalKey>& own, const identity::Users* users, const identity::Identity& holder,
+                Duration lifetime, WallTime now, PersonalChange& change) {
+  std::erase_if(own, [&](const PersonalKey& one) {
+    const bool has_ended = now >= one.ends(lifetime) || one.is_revoked(users, holder);
+    if (has_ended) change.versions.push_back(personal_row(one.row.get(), one.row->id, "", now));
+    return has_ended;
+  });
+}
+
+void hide_revoked_keys(std::vector<PersonalKey>& own, const identity::Users* users,
+                       const identity::Identity& holder) {
+  std::erase_if(own, [&](const PersonalKey& one) { return one.is_revoked(users, holder); });
 }
 
 // One that only the present terms have ended is shown too, since other terms would bring it back.
@@ -245,6 +252,7 @@ KeyService::Json KeyService::describe_keys(gateway::AccountUser user) {
     const std::string link = link_for_terms(user.context, node().config->self_service, user.who);
     if (!link.empty()) shown["access_link"] = link;
   }
+  hide_revoked_keys(own, identity::users_of(&stores_), user.who);
   const PersonalRegions::Keys foreign = co_await find_foreign_keys(user, *plane);
   own.insert(own.end(), foreign.found.begin(), foreign.found.end());
   if (!foreign.is_complete) shown["keys_are_partial"] = true;
@@ -273,7 +281,7 @@ KeyService::Json KeyService::issue(gateway::AccountUser user, std::string name, 
   const std::string owner = owner_of_user(user);
   PersonalChange change = change_by(user, rotated ? "personal_key.rotated" : "personal_key.created", "");
   std::vector<PersonalKey> own = keys_of_owner(plane->store(), owner);
-  sweep_keys(own, person.lifetime, now, change);
+  sweep_keys(own, identity::users_of(&stores_), user.who, person.lifetime, now, change);
   for (const PersonalKey& one : foreign.found)
     if (now < one.ends(person.lifetime)) own.push_back(one);
   KITH_CO_TRY(const PersonalKey* const former, find_room(own, rotated, llm.self_service.max_keys));
@@ -351,10 +359,14 @@ void KeyService::list_keys(const Strings& connectors, const std::string& subject
                            json::object& holdings) const {
   if (node().rows == nullptr) return;
   json::array& listed = holdings["llm_keys"].emplace_array();
-  for (const std::string& connector : connectors)
-    for (json::value& one :
-         view_live_keys(keys_of_owner(*node().rows, owner_name(connector, subject)), kMaxKeyLifetime, now))
-      listed.push_back(std::move(one));
+  for (const std::string& connector : connectors) {
+    const std::string owner = owner_name(connector, subject);
+    std::vector<PersonalKey> own = keys_of_owner(*node().rows, owner);
+    const rows::RowPtr holder_row = node().rows->find(kPersonalKeyKind, KeyHolder::id_of(owner));
+    if (const std::optional<KeyHolder> holder = holder_row ? KeyHolder::of(*holder_row) : std::nullopt)
+      hide_revoked_keys(own, identity::users_of(&stores_), holder->identities.front());
+    for (json::value& one : view_live_keys(own, kMaxKeyLifetime, now)) listed.push_back(std::move(one));
+  }
 }
 
 }  // namespace kith::modes::llm
