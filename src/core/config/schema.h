@@ -309,13 +309,18 @@ Key<T> key(std::string name, M T::*member, Codec<M> codec, std::string doc) {
   Property property{std::move(name), std::move(doc), codec.shape};
   json::value fallback = codec.show(T{}.*member);
   bool leaf_value = codec.shape.kind != Shape::Kind::object && !codec.shape.secret;
+  // Left out, an emptied list would read as its default.
+  const bool is_always_shown = fallback.is_array() && worth_showing(fallback);
   if (leaf_value && worth_showing(fallback)) property.fallback = std::move(fallback);
   auto show = codec.show;
   return {std::move(property),
           [member, read = codec.read](Reader& reader, const Node& node, T& out) {
             read(reader, node, out.*member);
           },
-          [member, show](const T& value) { return if_worth_showing(show(value.*member)); }};
+          [member, show, is_always_shown](const T& value) {
+            json::value shown = show(value.*member);
+            return is_always_shown ? std::optional(std::move(shown)) : if_worth_showing(std::move(shown));
+          }};
 }
 
 // A member that may be absent.

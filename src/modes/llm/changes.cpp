@@ -113,6 +113,8 @@ void note_defaults(config::Reader& reader, const LlmConfig& llm) {
   if (llm.ledger.unpriced == ledger::Config::Unpriced::estimate && !proxies.empty())
     note_default(reader, llm, llm_default("unknown_names_charged"), llm.ledger.estimates_unknown_names,
                  in_words(proxies));
+  if (llm.passes_through)
+    note_default(reader, llm, llm_default("passthrough_closed"), llm.passthrough_user_paths.empty());
 }
 
 }  // namespace

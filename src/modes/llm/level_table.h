@@ -235,6 +235,8 @@ inline constexpr kith::config::LevelDefault kLlmDefaults[] = {
          "calls below /p/ are refused, since there a caller can list and delete what others keep at the "
          "provider",
      .remedy = "list the teams that make such calls in llm.passthrough.userPaths, or / for everybody",
+     .risk = "every key can list and delete the files and other objects that others keep at a provider",
+     .is_noted = false,
      .implied_by = "llm"},
 };
 

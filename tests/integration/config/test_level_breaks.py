@@ -87,6 +87,24 @@ class Gateways(WithAFile):
         self.assertFalse(has_risk({"unpricedModels": "allow"}))
         self.assertFalse(has_risk({"unpricedModels": "estimate", "estimateUnknownNames": True}))
 
+    def test_an_open_passthrough_is_a_risk_until_its_callers_are_chosen(self):
+        def has_risk(level, **passthrough):
+            self.write(level, providers={"lab": {"type": "vllm"}}, llm={"passthrough": passthrough})
+            risks = json.loads(self.kith("validate", "-o", "json").stdout)["compatibility"]["risks"]
+            return "passthrough_closed" in {one["rule"] for one in risks}
+
+        self.assertTrue(has_risk("0.5"))
+        self.assertFalse(has_risk("0.5", enabled=False))
+        self.assertFalse(has_risk("0.5", userPaths=["/"]))
+        self.assertFalse(has_risk("0.6"))
+
+    def test_a_list_that_is_empty_against_its_default_is_shown(self):
+        for level, passthrough, shown in (("0.5", {}, ["/"]), ("0.5", {"userPaths": []}, []), ("0.6", {}, [])):
+            self.write(level, providers={"lab": {"type": "vllm"}}, llm={"passthrough": passthrough})
+            llm = json.loads(self.kith("config", "show", "-o", "json").stdout)["llm"]
+            self.assertEqual(llm["passthrough"]["userPaths"], shown)
+            self.assertNotIn("types", llm["passthrough"])
+
     def test_the_defaults_also_reach_a_file_without_the_block_llm(self):
         self.write("0.6", providers={"lab": {"type": "vllm"}})
         llm = json.loads(self.kith("config", "show", "-o", "json").stdout)["llm"]
