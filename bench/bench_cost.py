@@ -1,10 +1,10 @@
 """Cost: instructions, allocations and system calls for each kind of request
 
-Valgrind counts them while one connection makes the requests, one after the other. The nodes are those of the journey
-Protect, of plain `kith init` with a managed key under a strict budget, of the journey Models with a personal key, and
-of the benchmark `mcp`. All but the last write the access log. NGINX proxies the same bytes and parses no body. The
-kernel's instructions are not counted. The number of system calls depends on whether a peer's bytes have arrived by the
-time of a read, so it needs a quiet machine. The other two counts do not.
+Valgrind counts instructions, allocations and system calls while one connection makes the requests, one after the other.
+The nodes are those of the journey Protect, of plain `kith init` with a managed key under a strict budget, of the
+journey Models with a personal key, and of the benchmark `mcp`. All but the last write the access log. NGINX proxies the
+same bytes and parses no body. The kernel's instructions are not counted. The number of system calls depends on whether
+a peer's bytes have arrived by the time of a read, so it needs a quiet machine. The other two counts do not.
 
 Only the threads that serve the requests or run guardrails are counted. The cluster's loop and the writers of usage and
 of the log work by the clock, so their share would depend on Valgrind's speed. The rows of CPU include them.
