@@ -50,6 +50,15 @@ class Traveller(SceneTest):
         self.assertEqual(listed, {laptop["id"]: ("laptop", True), successor["id"]: ("laptop", False)})
         self.assertEqual([chat(self.home, key["value"]) for key in (desktop, laptop, successor)], [401, 200, 200])
 
+    def test_keys_that_a_reset_of_factors_has_ended_take_no_room_in_another_region(self):
+        at_home = self.page(self.home, "gus")
+        former = [accepted(at_home("POST", "/keys", {"name": name})) for name in ("laptop", "desktop")]
+        self.home.command("users", "reset-factors", "gus")
+        self.assertEqual([chat(self.home, key["value"]) for key in former], [401, 401])
+        abroad = self.page(self.abroad, "gus")
+        eventually(lambda: accepted(abroad("GET"))["llm"]["keys"] == [], "they are still listed")
+        self.assertEqual(chat(self.abroad, accepted(abroad("POST", "/keys", {"name": "new"}))["value"]), 200)
+
     def test_a_key_stays_as_it_is_when_its_successor_cannot_be_written(self):
         at_home, abroad = self.page(self.home, "flo"), self.page(self.abroad, "flo")
         laptop = accepted(at_home("POST", "/keys", {"name": "laptop"}))

@@ -67,6 +67,16 @@ std::vector<PersonalKey> keys_of_owner(const state::Rows& all, const std::string
   return found;
 }
 
+std::vector<PersonalKey> unrevoked_keys_of(const state::Rows& all, const identity::Users* users,
+                                           const std::string& owner) {
+  std::vector<PersonalKey> own = keys_of_owner(all, owner);
+  const rows::RowPtr row = all.find(kPersonalKeyKind, KeyHolder::id_of(owner));
+  if (const std::optional<KeyHolder> holder = row ? KeyHolder::of(*row) : std::nullopt)
+    std::erase_if(own,
+                  [&](const PersonalKey& one) { return one.is_revoked(users, holder->identities.front()); });
+  return own;
+}
+
 std::optional<KeyHolder> KeyHolder::of(const rows::Row& row) {
   const json::object fields = state::fields_of(row);
   const Bytes packed = unbase64(find_string(fields, "identities")).value_or(Bytes());

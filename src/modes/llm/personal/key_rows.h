@@ -44,6 +44,9 @@ inline constexpr std::chrono::hours kKeyNotice{24 * 7};
 
 // The oldest first. Expired ones too.
 std::vector<PersonalKey> keys_of_owner(const state::Rows& all, const std::string& owner);
+// The same without those that are revoked, judged by the holder's stored claims as a call would be.
+std::vector<PersonalKey> unrevoked_keys_of(const state::Rows& all, const identity::Users* users,
+                                           const std::string& owner);
 
 struct KeyHolder {
   // Nothing for a row that cannot be read.

@@ -2,6 +2,7 @@
 
 #include <boost/json/serialize.hpp>
 
+#include "admin/access/known_users.h"
 #include "base/wire_numbers.h"
 #include "cluster/roster.h"
 #include "modes/llm/usage/metering.h"
@@ -11,9 +12,9 @@ namespace {
 
 constexpr Duration kRegionTimeout = 2s;
 
-json::object keys_for_other_region(const state::Rows& all, const std::string& owner) {
+json::object keys_for_other_region(const admin::ControlPlane& plane, const std::string& owner) {
   json::object listed;
-  for (PersonalKey& key : keys_of_owner(all, owner)) {
+  for (PersonalKey& key : unrevoked_keys_of(plane.store(), plane.users(), owner)) {
     key.fields.erase("secret_hash");
     key.fields["created_ms"] = key.row->created_ms;
     listed[key.row->id] = std::move(key.fields);
@@ -143,7 +144,7 @@ runtime::Task<Result<PersonalRegions::Response>> PersonalRegions::answer_about_k
   if (question == nullptr || find_string(*question, "owner").empty())
     co_return Error(Code::protocol, "the question names no owner", Side::peer);
   const std::string owner(find_string(*question, "owner")), id(find_string(*question, "end"));
-  if (id.empty()) co_return Response{keys_for_other_region(plane_.store(), owner)};
+  if (id.empty()) co_return Response{keys_for_other_region(plane_, owner)};
   const rows::RowPtr row = plane_.store().find(kPersonalKeyKind, id);
   if (!row || PersonalKey(row).owner() != owner) co_return Error(Code::not_found, "there is no such key");
   const std::string_view successor = find_string(*question, "successor");

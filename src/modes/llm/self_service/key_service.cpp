@@ -183,11 +183,6 @@ void sweep_keys(std::vector<PersonalKey>& own, const identity::Users* users, con
   });
 }
 
-void hide_revoked_keys(std::vector<PersonalKey>& own, const identity::Users* users,
-                       const identity::Identity& holder) {
-  std::erase_if(own, [&](const PersonalKey& one) { return one.is_revoked(users, holder); });
-}
-
 // One that only the present terms have ended is shown too, since other terms would bring it back.
 json::array view_live_keys(const std::vector<PersonalKey>& own, Duration lifetime, WallTime now) {
   json::array shown;
@@ -252,7 +247,8 @@ KeyService::Json KeyService::describe_keys(gateway::AccountUser user) {
     const std::string link = link_for_terms(user.context, node().config->self_service, user.who);
     if (!link.empty()) shown["access_link"] = link;
   }
-  hide_revoked_keys(own, identity::users_of(&stores_), user.who);
+  const identity::Users* users = identity::users_of(&stores_);
+  std::erase_if(own, [&](const PersonalKey& one) { return one.is_revoked(users, user.who); });
   const PersonalRegions::Keys foreign = co_await find_foreign_keys(user, *plane);
   own.insert(own.end(), foreign.found.begin(), foreign.found.end());
   if (!foreign.is_complete) shown["keys_are_partial"] = true;
@@ -360,11 +356,8 @@ void KeyService::list_keys(const Strings& connectors, const std::string& subject
   if (node().rows == nullptr) return;
   json::array& listed = holdings["llm_keys"].emplace_array();
   for (const std::string& connector : connectors) {
-    const std::string owner = owner_name(connector, subject);
-    std::vector<PersonalKey> own = keys_of_owner(*node().rows, owner);
-    const rows::RowPtr holder_row = node().rows->find(kPersonalKeyKind, KeyHolder::id_of(owner));
-    if (const std::optional<KeyHolder> holder = holder_row ? KeyHolder::of(*holder_row) : std::nullopt)
-      hide_revoked_keys(own, identity::users_of(&stores_), holder->identities.front());
+    const std::vector<PersonalKey> own =
+        unrevoked_keys_of(*node().rows, identity::users_of(&stores_), owner_name(connector, subject));
     for (json::value& one : view_live_keys(own, kMaxKeyLifetime, now)) listed.push_back(std::move(one));
   }
 }
