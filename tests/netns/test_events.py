@@ -1,4 +1,4 @@
-"""Common events in which nodes withdraw, behind HAProxy and under steady traffic, at level 0.6.
+"""Common events at links, machines, disks and clocks, behind HAProxy and under steady traffic, at level 0.6.
 
 Whatever else fails, a user who is signed in gets pages, but for five seconds, while a node that has caught up runs.
 """
@@ -6,7 +6,8 @@ Whatever else fails, a user who is signed in gets pages, but for five seconds, w
 import re
 import signal
 
-from drill.faults import partitions
+from drill.faults import bad_disks, partitions
+from drill.operations import joining
 from harness.process import wait_until
 from harness.tiers import heavy
 from test_year import GRACE_SECONDS, YearTest
@@ -120,6 +121,47 @@ class Machines(EventTest):
                 self.world.stop(node)
         self.watch()
         self.start(*leaving)
+        self.assert_all_is_well()
+
+
+@heavy("it measures for how long users see errors")
+class Disks(EventTest):
+    more_parts = ["bad-disks"]
+
+    def test_one_runs_full_and_then_all(self):
+        a, b, c = self.nodes
+        bad_disks.fill_disk(self.world, c)
+        self.watch()
+        for node in (a, b):
+            self.await_text(node, r"warning at c: .*(No space left|disk is full)")
+        for node in (a, b):
+            bad_disks.fill_disk(self.world, node)
+        self.watch()
+        bad_disks.repair(self.world)
+        self.assert_all_is_well()
+
+
+@heavy("it measures for how long users see errors")
+class SingleNode(EventTest):
+    topology = "one-node"
+
+    def setUp(self):
+        super().setUp()
+        (self.node,) = self.nodes
+        self.world.settings["http"]["drain"] = {"delay": "15s"}  # as in the guide to load balancers
+        self.world.reload_all()
+
+    def test_it_restarts_and_makes_its_first_join_token(self):
+        with self.fault(kinds=["tool"]):
+            self.node.command("restart")
+            self.watch(3)
+            self.node.command("join-token", "--address", joining.MEMBERSHIP)
+        self.assert_all_is_well()
+
+    def test_it_reboots_and_signs_nobody_out(self):
+        with self.fault():
+            self.world.stop(self.node)
+            self.start(self.node)
         self.assert_all_is_well()
 
 

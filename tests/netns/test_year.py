@@ -32,11 +32,11 @@ def without_partitions(world):
 
 
 class YearTest(unittest.TestCase):
-    topology, has_tls, lasting, level = "init", False, (), "0.5"
+    topology, has_tls, lasting, level, more_parts = "init", False, (), "0.5", ()
 
     def setUp(self):
         self.enterContext(self.enterContext(Lan(["year"])).inside("year"))  # for a packet filter of its own
-        self.world = Year(self.enterContext(Run()), self.topology, self.has_tls, self.level)
+        self.world = Year(self.enterContext(Run()), self.topology, self.has_tls, self.level, self.more_parts)
         self.addCleanup(self.world.close)
         self.world.open()
         self.world.start_front()

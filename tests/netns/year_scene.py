@@ -31,9 +31,9 @@ Attempt = collections.namedtuple("Attempt", "began ended kind error")
 
 
 class Year(World):
-    def __init__(self, run, topology="init", has_tls=False, level="0.5"):
+    def __init__(self, run, topology="init", has_tls=False, level="0.5", more_parts=()):
         """has_tls: between the load balancer and the nodes."""
-        cast = {name: parts()[name] for name in PARTS if parts()[name].fits(topologies()[topology])}
+        cast = {name: parts()[name] for name in (*PARTS, *more_parts) if parts()[name].fits(topologies()[topology])}
         super().__init__(run, Programs(program().resolve()), topologies()[topology], cast, provider_key())
         del self.settings["http"]["drain"]
         self.settings["compatibility"] = level
