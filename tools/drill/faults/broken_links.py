@@ -24,7 +24,7 @@ def configure(world: World, node: Node, config: Json) -> None:
 
 def _need_three_that_withdraw(world: World) -> None:
     small_faults.need_calm(world)
-    need(len(world.nodes) == 3 and not world.has_old_node)  # the previous release stays in the load balancer
+    need(len(world.nodes) == 3)
     need(len({member["region"] for member in world.nodes[0].clusters()[0]["members"]}) == 1)
 
 
@@ -32,6 +32,17 @@ def _demand_page(cookie: str, nodes: list[Node], fault: str) -> None:
     for node in nodes:
         if not soon(lambda: verdict(node.send("GET", "/site", Cookie=cookie)), small_faults.WITHDRAWAL_SECONDS):
             raise Broken("health", fault, f"a user who is signed in gets no page at {node}")
+
+
+def _demand_that_one_end_yields(world: World, ends: list[Node]) -> None:
+    def states() -> list[str]:
+        return sorted(end.state() for end in ends)
+
+    if soon(lambda: states() == ["link_broken", "up"], small_faults.WITHDRAWAL_SECONDS):
+        small_faults.demand_service(world, "broken link")
+    # The previous release neither yields nor vouches for a member, so beside it both ends may stay.
+    elif not world.has_old_node or states() != ["up", "up"]:
+        raise Broken("health", "broken link", f"its ends are {' and '.join(states())}")
 
 
 @part.act(most=1, how=["one-way", "both-ways"])
@@ -44,11 +55,7 @@ def break_link(world: World, node: Node, how: str) -> None:
     if how == "both-ways":
         partitions.block(*reversed(ends))
     try:
-        if not soon(
-            lambda: sorted(end.state() for end in ends) == ["link_broken", "up"], small_faults.WITHDRAWAL_SECONDS
-        ):
-            raise Broken("health", "broken link", f"its ends are {' and '.join(end.state() for end in ends)}")
-        small_faults.demand_service(world, "broken link")
+        _demand_that_one_end_yields(world, ends)
         _demand_page(cookie, world.nodes, "broken link")
     finally:
         partitions.repair(world)
@@ -67,7 +74,8 @@ def break_all_links(world: World, at: Node) -> None:
             lambda: all(node.state() == "no_majority" for node in world.nodes), small_faults.WITHDRAWAL_SECONDS
         ):
             raise Broken("health", "broken mesh", f"the nodes are {', '.join(node.state() for node in world.nodes)}")
-        _demand_page(cookie, world.nodes, "broken mesh")
+        # A withdrawn node of the previous release serves nobody.
+        _demand_page(cookie, [node for node in world.nodes if not node.is_old], "broken mesh")
     finally:
         partitions.repair(world)
     world.demand_health()
