@@ -9,6 +9,7 @@
 #include "gateway/session/session_body.h"
 #include "identity/users.h"
 #include "modes/llm/rows/kinds.h"
+#include "state/session_store.h"
 
 namespace kith::modes::llm {
 
