@@ -160,7 +160,9 @@ class TheHaproxyExample(ProcessTest):
         nodes = [types.SimpleNamespace(http_port=server.http_port) for server in servers]
         config = self.run_.path("haproxy.cfg", balancer.example("haproxy.cfg", nodes, False, changes))
         haproxy = self.run_.process("haproxy", ["haproxy", "-db", "-f", config]).start()
-        wait_until(lambda: all(server.paths for server in servers), 20, haproxy.tail)
+        # Each backend checks for itself, and HAProxy takes a server out at once if its very first check fails.
+        checks = {"/status", "/status?withdrawn=ok"}
+        wait_until(lambda: all(checks <= set(server.paths) for server in servers), 20, haproxy.tail)
         socket.create_connection(("127.0.0.1", port), 5).close()
         browser = Browser("http://localhost").route(("127.0.0.1", port))
         self.addCleanup(browser.close)
