@@ -533,6 +533,7 @@ components:
         created: {type: string, format: date-time}
         expires_at: {type: string, format: date-time}
         rotated: {type: boolean}
+        revoked: {type: boolean, description: "Present once a disable, a new password or a reset of factors has ended it."}
         expired: {type: boolean}
     UserSamlLogin:
       type: object

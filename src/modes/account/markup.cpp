@@ -354,19 +354,20 @@ class Overview {
       const json::object& key = each.as_object();
       const std::string_view id = find_string(key, "id"), name = find_string(key, "name");
       const bool is_rotated = key.at("rotated").as_bool(), is_expired = key.at("expired").as_bool();
-      std::string buttons = is_rotated || is_expired || models.contains("error")
+      const bool is_revoked = key.contains("revoked");
+      std::string buttons = is_rotated || is_expired || is_revoked || models.contains("error")
                                 ? ""
                                 : button("rotate_key", id, "Rotate", name,
                                          "You get a new key, and this one works for another hour.");
       buttons += button("delete_key", id, "Delete", name, "Whatever uses this key stops working.");
       const char* tag = key.contains("allowed_tools") ? R"( <span class="tag">With tools</span>)" : "";
-      items += item_html(text_html(key, "name") + tag,
-                         text_html(key, "redacted_value") + " &middot; " +
-                             label_html(is_expired                     ? "Expired:"
-                                        : is_rotated                   ? "Replaced, works until:"
-                                        : key.contains("expires_soon") ? "Expires soon:"
-                                                                       : "Until:") +
-                             time_html(key, "expires_at"),
+      const std::string end = is_revoked ? label_html("Revoked. Make a new key.")
+                                         : label_html(is_expired   ? "Expired:"
+                                                      : is_rotated ? "Replaced, works until:"
+                                                      : key.contains("expires_soon") ? "Expires soon:"
+                                                                                     : "Until:") +
+                                               time_html(key, "expires_at");
+      items += item_html(text_html(key, "name") + tag, text_html(key, "redacted_value") + " &middot; " + end,
                          buttons);
     }
     std::string html = list_html(items, "You have none.");

@@ -56,8 +56,13 @@ class Traveller(SceneTest):
         self.home.command("users", "reset-factors", "gus")
         self.assertEqual([chat(self.home, key["value"]) for key in former], [401, 401])
         abroad = self.page(self.abroad, "gus")
-        eventually(lambda: accepted(abroad("GET"))["llm"]["keys"] == [], "they are still listed")
-        self.assertEqual(chat(self.abroad, accepted(abroad("POST", "/keys", {"name": "new"}))["value"]), 200)
+        eventually(
+            lambda: [key.get("revoked") for key in accepted(abroad("GET"))["llm"]["keys"]] == [True, True],
+            "they are not marked",
+        )
+        for name in ("phone", "tablet"):
+            self.assertEqual(chat(self.abroad, accepted(abroad("POST", "/keys", {"name": name}))["value"]), 200)
+        self.assertEqual(abroad("POST", f"/keys/{former[0]['id']}/rotate").status, 409)
 
     def test_a_key_stays_as_it_is_when_its_successor_cannot_be_written(self):
         at_home, abroad = self.page(self.home, "flo"), self.page(self.abroad, "flo")

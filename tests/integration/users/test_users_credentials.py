@@ -170,11 +170,13 @@ def make_key(person):
     return made.json()["value"]
 
 
-def listed_keys(test, person):
-    """The ids that the person sees, and those that an administrator sees on the person's page."""
+def revoked_keys(test, person):
+    """Whether each key is revoked, by its id. The person's own page and both lists of administrators have to agree."""
     own = person.browser.request("GET", "/.kith/account/api", None, SCRIPT).json()["llm"]["keys"]
     shown = json.loads(test.provider.command("users", "show", person.name, "-o", "json"))["llm_keys"]
-    return [key["id"] for key in own], [key["id"] for key in shown]
+    of_all = test.admin.get(f"/personal-keys?search={person.name}")
+    lists = [{key["id"]: key.get("revoked", False) for key in keys} for keys in (own, shown, of_all)]
+    return lists[0] if lists == [lists[0]] * 3 else {"they differ": False, "lists": lists}
 
 
 def personal_key(test, person):
@@ -487,7 +489,7 @@ class AtADirectory(Crossing, recheck.Directory):
         self.reset("careful")
         self.password = "another password"
         owner = recheck.Person(self, "careful")
-        self.until(lambda: listed_keys(self, owner) == ([], []), "the former key is listed no more")
+        self.until(lambda: list(revoked_keys(self, owner).values()) == [True], "the former key is marked")
         own = [use(self, owner) for use in (session, personal_key, admin_token, refresh_token)]
         self.assertEqual([works() for works in stolen], [False] * 3)
         checks = self.checks("present")
@@ -784,22 +786,27 @@ class OfFactors(WithFactors):
 class FactorsAtADirectory(OfFactors, AtADirectory):
     names = [*AtADirectory.names, "lister"]
 
-    def test_a_key_that_a_reset_has_ended_is_not_listed_and_takes_no_room(self):
-        def stored():
-            return [key["id"] for key in self.admin.get("/personal-keys?search=lister")]
-
+    def test_a_key_that_a_reset_has_ended_is_marked_can_be_rotated_and_gives_way(self):
         person = types.SimpleNamespace(name="lister", browser=self.enroll("lister"))
-        make_key(person)
-        former = stored()
-        self.assertEqual(listed_keys(self, person), (former, former))
+        for _ in range(4):
+            make_key(person)
+        former = revoked_keys(self, person)
+        self.assertEqual(list(former.values()), [False] * 4)
         self.users("reset-factors", "lister")
-        self.assertEqual(self.users("show", "lister")["llm_keys"], [])
+        self.assertEqual([key.get("revoked") for key in self.users("show", "lister")["llm_keys"]], [True] * 4)
+        self.assertEqual(self.provider.command("users", "show", "lister").count(" revoked\n"), 4)
         person.browser = self.enroll("lister")
-        self.assertEqual(listed_keys(self, person), ([], []))
+        self.assertEqual(person.browser.get("/.kith/account").text.count("Revoked. Make a new key."), 4)
+
         self.assertTrue(personal_key(self, person)())
-        [present] = stored()
-        self.assertEqual(listed_keys(self, person), ([present], [present]))
-        self.assertNotIn(present, former)
+        rotated = person.browser.request("POST", f"/.kith/account/api/keys/{min(former)}/rotate", None, SCRIPT).json()
+        self.assertEqual(Api(self.node.http_port, rotated["value"]).send("GET", "//v1/models").status, 200)
+        listed = revoked_keys(self, person)
+        self.assertEqual({key for key in listed if listed[key]}, set(former))
+        self.assertEqual(len(listed), 6)
+
+        self.assertTrue(personal_key(self, person)(), "beyond the five keys that a person may have")
+        self.assertEqual(list(revoked_keys(self, person).values()), [False] * 3)
 
 
 @slow("enrolls a user for each way")

@@ -2222,6 +2222,7 @@ export interface components {
       created: string;
       expires_at: string;
       rotated: boolean;
+      revoked?: boolean;
       allowed_tools?: string[];
     };
     PersonalModelUsage: components["schemas"]["UsageSums"] & {
@@ -2993,6 +2994,7 @@ export interface components {
       created: string;
       expires_at: string;
       rotated: boolean;
+      revoked?: boolean;
       expired: boolean;
     };
     UserMcpAccount: {

@@ -23,11 +23,14 @@ const COLUMNS: Column<PersonalKey>[] = [
   { name: "Created", cell: (key) => <When time={key.created} /> },
   {
     name: "Expires",
-    cell: (key) => (
-      <>
-        <When time={key.expires_at} /> {!key.rotated && expiresSoon(key) && <Badge tone="warn">Soon</Badge>}
-      </>
-    ),
+    cell: (key) =>
+      key.revoked ? (
+        <Badge>Revoked</Badge>
+      ) : (
+        <>
+          <When time={key.expires_at} /> {!key.rotated && expiresSoon(key) && <Badge tone="warn">Soon</Badge>}
+        </>
+      ),
   },
 ];
 

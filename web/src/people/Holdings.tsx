@@ -3,7 +3,7 @@ import { useMay } from "../api/access";
 import { call } from "../api/client";
 import { itemPath, withQuery } from "../api/paths";
 import type { Grant, UserDetails } from "../api/types";
-import { Card, When } from "../ui/basics";
+import { Badge, Card, When } from "../ui/basics";
 import { announce, Confirm } from "../ui/dialogs";
 import { label, text } from "../ui/format";
 import { Link } from "../ui/router";
@@ -94,7 +94,7 @@ const HOLDINGS = [
       fieldColumn("Name", "name"),
       fieldColumn("Key", "redacted_value", "code"),
       time("Created", "created"),
-      time("Expires", "expires_at"),
+      { name: "Expires", cell: (key) => (key.revoked ? <Badge>Revoked</Badge> : <When time={key.expires_at} />) },
     ],
     end: {
       path: "/personal-keys/{id}",

@@ -2104,6 +2104,7 @@ components:
         created: {type: string}
         expires_at: {type: string, description: The user's present terms may end it earlier.}
         rotated: {type: boolean}
+        revoked: {type: boolean, description: "Present once a disable, a new password or a reset of factors has ended it."}
         allowed_tools: {type: array, items: {type: string}, description: Absent from a key that was made without tools.}
     PersonalSpending:
       type: object

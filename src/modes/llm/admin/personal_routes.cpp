@@ -36,8 +36,7 @@ constexpr size_t kPeopleAtOnce = 200;         // then the control loop does its 
 using PersonalHandler = runtime::Task<ControlReply> (*)(Metering&, ControlRequest);
 
 std::string user_of_owner(const state::Rows& all, std::string_view owner) {
-  const rows::RowPtr row = all.find(kPersonalKeyKind, KeyHolder::id_of(owner));
-  const std::optional<KeyHolder> holder = row ? KeyHolder::of(*row) : std::nullopt;
+  const std::optional<KeyHolder> holder = KeyHolder::of_owner(all, owner);
   if (!holder) return "";
   return counted_name(holder->identities.front());
 }
@@ -55,17 +54,20 @@ runtime::Task<ControlReply> list_personal_keys(Metering& meter, ControlRequest r
   json::array items;
   int64_t total = 0;
   for (const rows::RowPtr& row : found) {
-    const PersonalKey key(row);
+    PersonalKey key(row);
     if (meter.plane().now() >= key.ends(kMaxKeyLifetime)) continue;
     const bool is_on_page = total >= offset && total < offset + limit;
     // A holder has all claims of a person, so only those are unpacked that are needed.
-    const std::string user = is_on_page || !search.empty() ? user_of_owner(all, key.owner()) : "";
+    const std::optional<KeyHolder> holder =
+        is_on_page || !search.empty() ? KeyHolder::of_owner(all, key.owner()) : std::nullopt;
+    const std::string user = holder ? counted_name(holder->identities.front()) : "";
     json::value person = person_label(meter.plane(), request.caller, user);
     std::string words = row->id + "\n" + user + "\n" + std::string(find_string(key.fields, "name"));
     if (person.is_string()) words.append("\n").append(person.get_string());
     if (!icontains(words, search)) continue;
     ++total;
     if (!is_on_page) continue;
+    if (holder) key.judge(meter.plane().users(), *holder);
     json::object view = key.view(kMaxKeyLifetime);
     view["user"] = user;
     view["person"] = std::move(person);

@@ -18,8 +18,7 @@ constexpr Duration kNoticeClaimTimeout = 3s;
 // With the present claims. Nobody if the key would not work for them.
 std::optional<identity::Identity> present_holder_of(const admin::ControlPlane& plane,
                                                     const PersonalKey& key) {
-  const rows::RowPtr row = plane.store().find(kPersonalKeyKind, KeyHolder::id_of(key.owner()));
-  std::optional<KeyHolder> holder = row ? KeyHolder::of(*row) : std::nullopt;
+  std::optional<KeyHolder> holder = KeyHolder::of_owner(plane.store(), key.owner());
   if (!holder || plane.users() == nullptr) return std::nullopt;
   identity::Identity& who = holder->identities.front();
   identity::Decision decision =

@@ -20,18 +20,20 @@ WallTime PersonalKey::ends(Duration lifetime) const {
   return from_unix_ms(std::min<int64_t>(stated_ms, row->created_ms + lifetime / 1ms));
 }
 
-bool PersonalKey::is_revoked(const identity::Users* users, const identity::Identity& holder) const {
-  using identity::Refusal;
+void PersonalKey::judge(const identity::Users* users, const KeyHolder& holder) {
+  const identity::Identity& who = holder.identities.front();
   const identity::Holding holding{identity::Credential::personal_key, from_unix_ms(row->created_ms)};
-  const Refusal refusal = identity::decide_user(users, holder, holding).refusal;
+  const identity::Refusal refusal = identity::decide_user(users, who, holding).refusal;
   // A key whose holder only lacks a factor works again once they have signed in with one.
-  if (refusal == Refusal::second_factor) return users->factors()->is_from_before_reset(holder, holding.made);
-  return refusal == Refusal::revoked || refusal == Refusal::password_changed;
+  is_revoked = refusal == identity::Refusal::second_factor
+                   ? users->factors()->is_from_before_reset(who, holding.made)
+                   : is_final(refusal);
 }
 
 bool PersonalKey::expires_soon(Duration lifetime, WallTime now) const {
   const WallTime end = ends(lifetime);
-  return !is_rotated() && now < end && end <= now + kKeyNotice && end > from_unix_ms(row->created_ms) + 24h;
+  return !is_rotated() && !is_revoked && now < end && end <= now + kKeyNotice &&
+         end > from_unix_ms(row->created_ms) + 24h;
 }
 
 json::object PersonalKey::view(Duration lifetime) const {
@@ -42,6 +44,7 @@ json::object PersonalKey::view(Duration lifetime) const {
   shown["created"] = format_rfc3339(from_unix_ms(row->created_ms));
   shown["expires_at"] = format_rfc3339(ends(lifetime));
   shown["rotated"] = is_rotated();
+  if (is_revoked) shown["revoked"] = true;
   if (const json::value* tools = find(fields, "allowed_tools")) shown["allowed_tools"] = *tools;
   return shown;
 }
@@ -67,14 +70,19 @@ std::vector<PersonalKey> keys_of_owner(const state::Rows& all, const std::string
   return found;
 }
 
-std::vector<PersonalKey> unrevoked_keys_of(const state::Rows& all, const identity::Users* users,
-                                           const std::string& owner) {
+std::vector<PersonalKey> judged_keys_of(const state::Rows& all, const identity::Users* users,
+                                        const std::string& owner, const rows::Row* next_holder) {
   std::vector<PersonalKey> own = keys_of_owner(all, owner);
-  const rows::RowPtr row = all.find(kPersonalKeyKind, KeyHolder::id_of(owner));
-  if (const std::optional<KeyHolder> holder = row ? KeyHolder::of(*row) : std::nullopt)
-    std::erase_if(own,
-                  [&](const PersonalKey& one) { return one.is_revoked(users, holder->identities.front()); });
+  const std::optional<KeyHolder> holder =
+      next_holder != nullptr ? KeyHolder::of(*next_holder) : KeyHolder::of_owner(all, owner);
+  if (holder)
+    for (PersonalKey& one : own) one.judge(users, *holder);
   return own;
+}
+
+std::optional<KeyHolder> KeyHolder::of_owner(const state::Rows& all, std::string_view owner) {
+  const rows::RowPtr row = all.find(kPersonalKeyKind, id_of(owner));
+  return row ? of(*row) : std::nullopt;
 }
 
 std::optional<KeyHolder> KeyHolder::of(const rows::Row& row) {

@@ -15,6 +15,13 @@ namespace kith::modes::llm {
 
 std::string owner_name(std::string_view connector, std::string_view subject);
 
+struct KeyHolder;
+
+// Tells whether a key that gets this refusal can never work again.
+inline bool is_final(identity::Refusal refusal) {
+  return refusal == identity::Refusal::revoked || refusal == identity::Refusal::password_changed;
+}
+
 struct PersonalKey {
   explicit PersonalKey(rows::RowPtr key_row);
 
@@ -27,9 +34,8 @@ struct PersonalKey {
   // it.
   WallTime ends(Duration lifetime) const;
   json::object view(Duration lifetime) const;  // as users and operators see it
-  // Tells whether a disable, a new password or a reset of factors has ended it for good. Such a key stays
-  // stored for a while. users: may be null.
-  bool is_revoked(const identity::Users* users, const identity::Identity& holder) const;
+  // Sets is_revoked by the holder's stored claims, as a call would be judged. users: may be null.
+  void judge(const identity::Users* users, const KeyHolder& holder);
   // Says whether it is time to tell the holder of its end. Nobody is told of a key that lasts only a day.
   bool expires_soon(Duration lifetime, WallTime now) const;
   // Its next version, which works for an hour at most.
@@ -37,6 +43,9 @@ struct PersonalKey {
 
   rows::RowPtr row;
   json::object fields;
+  // A disable, a new password or a reset of factors has ended it for good. Such a key stays stored for a
+  // while.
+  bool is_revoked = false;
 };
 
 inline constexpr Duration kMaxKeyLifetime = 24h * 365;
@@ -45,13 +54,15 @@ inline constexpr std::chrono::hours kKeyNotice{24 * 7};
 
 // The oldest first. Expired ones too.
 std::vector<PersonalKey> keys_of_owner(const state::Rows& all, const std::string& owner);
-// The same without those that are revoked, judged by the holder's stored claims as a call would be.
-std::vector<PersonalKey> unrevoked_keys_of(const state::Rows& all, const identity::Users* users,
-                                           const std::string& owner);
+// The same, each with its is_revoked. next_holder: a version of the holder that is about to be stored, or
+// null.
+std::vector<PersonalKey> judged_keys_of(const state::Rows& all, const identity::Users* users,
+                                        const std::string& owner, const rows::Row* next_holder = nullptr);
 
 struct KeyHolder {
   // Nothing for a row that cannot be read.
   static std::optional<KeyHolder> of(const rows::Row& row);
+  static std::optional<KeyHolder> of_owner(const state::Rows& all, std::string_view owner);
   static std::string id_of(std::string_view owner) { return "holder " + std::string(owner); }
   // Empty when the claims are too large.
   std::string body() const;

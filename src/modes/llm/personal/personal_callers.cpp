@@ -245,7 +245,7 @@ PersonalCallers::Found PersonalCallers::refuse(const Refused& refused) {
   const auto is_latest = [&](const rows::RowPtr& row) {
     return !scope_.stopping() && plane.store().find(kPersonalKeyKind, row->id) == row;
   };
-  if (refusal == Refusal::revoked || refusal == Refusal::password_changed) {
+  if (is_final(refusal)) {
     if (is_latest(refused.row)) scope_.spawn(write_holder_aside(loop_, plane, end_key(refused.row, now)));
     return Error(Code::unauthenticated,
                  refusal == Refusal::revoked ? "This key ended when its holder was disabled."

@@ -14,17 +14,17 @@ constexpr Duration kRegionTimeout = 2s;
 
 json::object keys_for_other_region(const admin::ControlPlane& plane, const std::string& owner) {
   json::object listed;
-  for (PersonalKey& key : unrevoked_keys_of(plane.store(), plane.users(), owner)) {
+  for (PersonalKey& key : judged_keys_of(plane.store(), plane.users(), owner)) {
     key.fields.erase("secret_hash");
     key.fields["created_ms"] = key.row->created_ms;
+    if (key.is_revoked) key.fields["revoked"] = true;
     listed[key.row->id] = std::move(key.fields);
   }
   return listed;
 }
 
 std::string name_of_key_holder(const state::Rows& all, std::string_view owner) {
-  const rows::RowPtr row = all.find(kPersonalKeyKind, KeyHolder::id_of(owner));
-  const std::optional<KeyHolder> holder = row ? KeyHolder::of(*row) : std::nullopt;
+  const std::optional<KeyHolder> holder = KeyHolder::of_owner(all, owner);
   if (!holder) return "another region";
   return holder->identities.front().connector + ":" + holder->identities.front().subject;
 }
@@ -119,7 +119,8 @@ runtime::Task<void> PersonalRegions::add_keys_of(NodeId member, const std::strin
     row->created_ms = std::clamp<int64_t>(find_int(each.value().get_object(), "created_ms").value_or(0), 0,
                                           unix_ms(loop_.wall_now()));
     row->body = json::serialize(each.value());
-    keys.found.emplace_back(rows::RowPtr(std::move(row)));
+    PersonalKey& key = keys.found.emplace_back(rows::RowPtr(std::move(row)));
+    key.is_revoked = find_bool(key.fields, "revoked").value_or(false);
   }
 }
 

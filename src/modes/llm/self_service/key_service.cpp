@@ -1,6 +1,8 @@
 
 #include <algorithm>
 #include <boost/json/serialize.hpp>
+#include <functional>
+#include <utility>
 
 #include "base/text.h"
 #include "base/utf8.h"
@@ -149,15 +151,15 @@ Error too_many_new_keys() {
 Result<const PersonalKey*> find_room(const std::vector<PersonalKey>& own,
                                      const std::optional<std::string>& rotated, uint32_t max_keys) {
   const PersonalKey* former = nullptr;
-  uint32_t count = 0;
-  for (const PersonalKey& one : own) {
+  for (const PersonalKey& one : own)
     if (one.row->id == rotated) former = &one;
-    if (!one.is_rotated()) ++count;
-  }
   if (rotated && former == nullptr) return no_such_own_key();
   if (former != nullptr && former->is_rotated())
     return Error(Code::conflict, "This key was rotated already.", Side::client);
-  if (former == nullptr && count >= max_keys)
+  // The successor of a revoked key is one more that works.
+  const auto is_in_use = [](const PersonalKey& one) { return !one.is_rotated() && !one.is_revoked; };
+  if ((former == nullptr || former->is_revoked) &&
+      std::cmp_greater_equal(std::ranges::count_if(own, is_in_use), max_keys))
     return Error(Code::conflict,
                  "You have as many keys as you may: " + std::to_string(max_keys) +
                      " (llm.selfService.maxKeys). Delete one first.",
@@ -173,14 +175,14 @@ void give_tools(json::object& fields, Strings tools, const PersonalKey* former) 
   if (former != nullptr) fields["first_key_id"] = first_key_id(former->row->id, former->fields);
 }
 
-// Moves the expired and the revoked ones out of `own`, as deletions.
-void sweep_keys(std::vector<PersonalKey>& own, const identity::Users* users, const identity::Identity& holder,
-                Duration lifetime, WallTime now, PersonalChange& change) {
-  std::erase_if(own, [&](const PersonalKey& one) {
-    const bool has_ended = now >= one.ends(lifetime) || one.is_revoked(users, holder);
-    if (has_ended) change.versions.push_back(personal_row(one.row.get(), one.row->id, "", now));
-    return has_ended;
-  });
+// Takes the keys that have ended out of `own`. Those of this region become deletions.
+void sweep_keys(std::vector<PersonalKey>& own, const PersonalRegions::Keys& foreign,
+                const std::function<bool(const PersonalKey&)>& has_ended, WallTime now,
+                PersonalChange& change) {
+  for (const PersonalKey& one : own)
+    if (has_ended(one) && !foreign.holders.contains(one.row->id))
+      change.versions.push_back(personal_row(one.row.get(), one.row->id, "", now));
+  std::erase_if(own, has_ended);
 }
 
 // One that only the present terms have ended is shown too, since other terms would bring it back.
@@ -225,7 +227,10 @@ Result<admin::ControlPlane*> KeyService::ready_plane() const {
 KeyService::Json KeyService::describe_keys(gateway::AccountUser user) {
   KITH_CO_TRY(admin::ControlPlane* const plane, ready_plane());
   runtime::Loop& loop = user.node.ports.loop;
-  std::vector<PersonalKey> own = keys_of_owner(plane->store(), owner_of_user(user));
+  const auto own_keys = [&] {
+    return judged_keys_of(plane->store(), identity::users_of(&stores_), owner_of_user(user));
+  };
+  std::vector<PersonalKey> own = own_keys();
   // Also for one who has no terms any more, whose keys must learn of it.
   if (!own.empty()) {
     KITH_CO_TRY(rows::RowPtr holder_row, co_await present_holder(user, *plane));
@@ -235,6 +240,7 @@ KeyService::Json KeyService::describe_keys(gateway::AccountUser user) {
       change.versions.push_back(std::move(holder_row));
       auto writing = write_personal_rows(loop, *plane, std::move(change));
       KITH_CO_TRY_VOID(co_await std::move(writing));
+      own = own_keys();
     }
   }
   const Result<Person> person =
@@ -247,8 +253,6 @@ KeyService::Json KeyService::describe_keys(gateway::AccountUser user) {
     const std::string link = link_for_terms(user.context, node().config->self_service, user.who);
     if (!link.empty()) shown["access_link"] = link;
   }
-  const identity::Users* users = identity::users_of(&stores_);
-  std::erase_if(own, [&](const PersonalKey& one) { return one.is_revoked(users, user.who); });
   const PersonalRegions::Keys foreign = co_await find_foreign_keys(user, *plane);
   own.insert(own.end(), foreign.found.begin(), foreign.found.end());
   if (!foreign.is_complete) shown["keys_are_partial"] = true;
@@ -276,10 +280,15 @@ KeyService::Json KeyService::issue(gateway::AccountUser user, std::string name, 
   const WallTime now = user.context.now;
   const std::string owner = owner_of_user(user);
   PersonalChange change = change_by(user, rotated ? "personal_key.rotated" : "personal_key.created", "");
-  std::vector<PersonalKey> own = keys_of_owner(plane->store(), owner);
-  sweep_keys(own, identity::users_of(&stores_), user.who, person.lifetime, now, change);
-  for (const PersonalKey& one : foreign.found)
-    if (now < one.ends(person.lifetime)) own.push_back(one);
+  std::vector<PersonalKey> own =
+      judged_keys_of(plane->store(), identity::users_of(&stores_), owner, holder_row.get());
+  own.insert(own.end(), foreign.found.begin(), foreign.found.end());
+  const auto has_expired = [&](const PersonalKey& one) { return now >= one.ends(person.lifetime); };
+  sweep_keys(own, foreign, has_expired, now, change);
+  // A revoked key can be rotated, until a new key needs its room.
+  if (!rotated && std::cmp_greater_equal(std::ranges::count(own, false, &PersonalKey::is_rotated),
+                                         llm.self_service.max_keys))
+    sweep_keys(own, foreign, &PersonalKey::is_revoked, now, change);
   KITH_CO_TRY(const PersonalKey* const former, find_room(own, rotated, llm.self_service.max_keys));
   if (!take_key_quota(user)) co_return too_many_new_keys();
 
@@ -357,7 +366,7 @@ void KeyService::list_keys(const Strings& connectors, const std::string& subject
   json::array& listed = holdings["llm_keys"].emplace_array();
   for (const std::string& connector : connectors) {
     const std::vector<PersonalKey> own =
-        unrevoked_keys_of(*node().rows, identity::users_of(&stores_), owner_name(connector, subject));
+        judged_keys_of(*node().rows, identity::users_of(&stores_), owner_name(connector, subject));
     for (json::value& one : view_live_keys(own, kMaxKeyLifetime, now)) listed.push_back(std::move(one));
   }
 }

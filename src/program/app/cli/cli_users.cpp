@@ -116,7 +116,9 @@ int NodeCommands::show_user() {
                                 {"id", "client_id", "refresh_token", "created", "expires"}, "  ");
   const json::array& mcp_sessions = array_at(*body, "mcp_sessions");
   const json::array& mcp_accounts = array_at(*body, "mcp_accounts");
-  const json::array& llm_keys = array_at(*body, "llm_keys");
+  json::array llm_keys = array_at(*body, "llm_keys");
+  for (json::value& key : llm_keys)
+    if (key.is_object() && key.get_object().contains("revoked")) key.get_object()["expires_at"] = "revoked";
   const json::array& saml_apps = array_at(*body, "saml_apps");
   shell_.out << "mcp_sessions: " << mcp_sessions.size() << '\n'
              << table_of_fields(mcp_sessions, {"SESSION", "CLIENT", "IN FLIGHT"},
