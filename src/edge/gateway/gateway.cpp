@@ -289,11 +289,10 @@ runtime::Task<void> Gateway::run_phases(RequestContext& context) {
   if (!answer && !is_passed_logout && bearer_phase_->applies(context) && !bearer_phase_->recognize(context))
     co_await bearer_phase_->verify(context);
   if (!answer && BasicPhase::applies(context)) {
-    std::optional<BasicCredentials> given = basic_phase_->recognize(context);
-    if (given && !is_passed_logout) {
-      auto verifying = basic_phase_->verify(context, *std::move(given));
-      co_await std::move(verifying);
-    }
+    Answer verifying;  // the credentials stay out of this frame, which every open request keeps
+    if (auto given = basic_phase_->recognize(context); given && !is_passed_logout)
+      verifying = basic_phase_->verify(context, *std::move(given));
+    if (verifying) co_await *std::move(verifying);
   }
   if (!answer && context.app != nullptr && !context.app->config.attr_providers.empty())
     answer = co_await attributes_phase(context);

@@ -42,7 +42,7 @@ class RelayBuffer {
   };
 
  private:
-  static constexpr size_t kFirst = 16 << 10, kLarge = 64 << 10, kScarce = 4 << 10;
+  static constexpr size_t kFirst = 16 << 10, kLarge = 64 << 10, kScarce = 2 << 10;
   static constexpr size_t kMostBlocked = 128;  // per thread
   inline static thread_local size_t blocked = 0;
 

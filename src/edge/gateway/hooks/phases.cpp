@@ -89,13 +89,14 @@ runtime::Task<bool> expire_by_hooks(RequestContext& context) {
   co_return true;
 }
 
-HookPhase run_expiry_hooks(RequestContext& context) {
+[[gnu::noinline]] HookPhase run_expiry_hooks(RequestContext& context) {
   const bool has_verdict = co_await expire_by_hooks(context);
   if (!has_verdict) co_return answer_hook_failure(context);
   co_return std::nullopt;
 }
 
-HookPhase run_request_hooks(RequestContext& context) {
+// No phase of hooks is inlined, or every open request would keep its frame, also without hooks.
+[[gnu::noinline]] HookPhase run_request_hooks(RequestContext& context) {
   if (context.is_preflight)
     co_return std::nullopt;  // nobody has been authorized, and a hook may add a credential
   const AppConfig& app = context.app->config;
@@ -117,8 +118,8 @@ HookPhase run_request_hooks(RequestContext& context) {
   co_return answer_error(context, 401, "You have been logged out.");
 }
 
-runtime::Task<bool> run_response_hook(RequestContext& context, http::ResponseHead& head,
-                                      http::ClientResponse& response) {
+[[gnu::noinline]] runtime::Task<bool> run_response_hook(RequestContext& context, http::ResponseHead& head,
+                                                        http::ClientResponse& response) {
   RelayedResponse relayed{head, &response, std::nullopt};
   HookCall call(&context.hooks->runner(), *context.app->config.modify_response, &context);
   call.relayed = &relayed;

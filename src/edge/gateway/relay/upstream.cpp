@@ -182,8 +182,10 @@ runtime::Task<void> Upstream::serve(RequestContext& context, runtime::Scope* upl
   }
 }
 
-runtime::Task<Result<Upstream::Response>> Upstream::ask(RequestContext& context, runtime::Scope* uploads,
-                                                        std::optional<Servers::Use>& use) {
+// It is not inlined, or every open response would keep its frame.
+[[gnu::noinline]] runtime::Task<Result<Upstream::Response>> Upstream::ask(RequestContext& context,
+                                                                          runtime::Scope* uploads,
+                                                                          std::optional<Servers::Use>& use) {
   Servers& servers = context.pool->servers;
   uint64_t key = 0;
   if (servers.needs_key()) {
