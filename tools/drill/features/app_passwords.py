@@ -26,26 +26,26 @@ def prepare(world: World) -> None:
 
 
 @part.act(weight=3)
-def make_app_password(world: World, via: Node) -> None:
-    """The operator adds a user at {via}, who makes a password for an app there."""
+def make_app_password(world: World, at: Node) -> None:
+    """The operator adds a user at {at}, who makes a password for an app there."""
     name = f"syncer-{secrets.token_hex(4)}"
     user = json.loads(
-        via.command("users", "invite", name, "--password-hash", password_hash(PASSWORD), "-o", "json").stdout
+        at.command("users", "invite", name, "--password-hash", password_hash(PASSWORD), "-o", "json").stdout
     )
-    invited = world.write(Store.USERS, via, user["confirmed"])
-    with via.visitor() as browser:
+    invited = world.write(Store.USERS, at, user["confirmed"])
+    with at.visitor() as browser:
         page = browser.open("/.kith/account")
         if page.status != 200 or browser.follow(browser.submit(page, username=name, password=PASSWORD)).status != 200:
             raise Refused(f"{name} cannot log in")
         cookie = browser.cookies.header(HOST, "/")
     wish = {"app": "files", "name": "laptop"}
-    made = accepted(via.send("POST", "/.kith/account/api/app-passwords", wish, Cookie=cookie, X_Requested_With="drill"))
+    made = accepted(at.send("POST", "/.kith/account/api/app-passwords", wish, Cookie=cookie, X_Requested_With="drill"))
     credentials = base64.b64encode(f"{name}:{made['value']}".encode()).decode()
 
     def works(node: Node) -> Optional[bool]:
         return verdict(node.send("GET", "/files", Authorization=f"Basic {credentials}"))
 
-    world.give(Fact("app password", works, name, made["id"]), via, invited, world.write(Store.USERS, via))
+    world.give(Fact("app password", works, name, made["id"]), at, invited, world.write(Store.USERS, at))
 
 
 @part.act(command=["revoke-app-password", "erase"])
