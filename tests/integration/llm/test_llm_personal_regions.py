@@ -50,7 +50,7 @@ class Traveller(SceneTest):
         self.assertEqual(listed, {laptop["id"]: ("laptop", True), successor["id"]: ("laptop", False)})
         self.assertEqual([chat(self.home, key["value"]) for key in (desktop, laptop, successor)], [401, 200, 200])
 
-    def test_keys_that_a_reset_of_factors_has_ended_take_no_room_in_another_region(self):
+    def test_keys_that_a_reset_of_factors_has_ended_are_marked_and_rotated_in_another_region(self):
         at_home = self.page(self.home, "gus")
         former = [accepted(at_home("POST", "/keys", {"name": name})) for name in ("laptop", "desktop")]
         self.home.command("users", "reset-factors", "gus")
@@ -60,9 +60,8 @@ class Traveller(SceneTest):
             lambda: [key.get("revoked") for key in accepted(abroad("GET"))["llm"]["keys"]] == [True, True],
             "they are not marked",
         )
-        for name in ("phone", "tablet"):
-            self.assertEqual(chat(self.abroad, accepted(abroad("POST", "/keys", {"name": name}))["value"]), 200)
-        self.assertEqual(abroad("POST", f"/keys/{former[0]['id']}/rotate").status, 409)
+        self.assertEqual(abroad("POST", "/keys", {"name": "third"}).status, 409)
+        self.assertEqual(chat(self.abroad, accepted(abroad("POST", f"/keys/{former[0]['id']}/rotate"))["value"]), 200)
 
     def test_a_key_stays_as_it_is_when_its_successor_cannot_be_written(self):
         at_home, abroad = self.page(self.home, "flo"), self.page(self.abroad, "flo")

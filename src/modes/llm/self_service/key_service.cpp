@@ -147,6 +147,10 @@ Error too_many_new_keys() {
                Side::client);
 }
 
+bool is_full(const std::vector<PersonalKey>& own, uint32_t max_keys) {
+  return std::cmp_greater_equal(std::ranges::count(own, false, &PersonalKey::is_rotated), max_keys);
+}
+
 // The key that is to be rotated, or null when there is room for one more.
 Result<const PersonalKey*> find_room(const std::vector<PersonalKey>& own,
                                      const std::optional<std::string>& rotated, uint32_t max_keys) {
@@ -156,10 +160,7 @@ Result<const PersonalKey*> find_room(const std::vector<PersonalKey>& own,
   if (rotated && former == nullptr) return no_such_own_key();
   if (former != nullptr && former->is_rotated())
     return Error(Code::conflict, "This key was rotated already.", Side::client);
-  // The successor of a revoked key is one more that works.
-  const auto is_in_use = [](const PersonalKey& one) { return !one.is_rotated() && !one.is_revoked; };
-  if ((former == nullptr || former->is_revoked) &&
-      std::cmp_greater_equal(std::ranges::count_if(own, is_in_use), max_keys))
+  if (former == nullptr && is_full(own, max_keys))
     return Error(Code::conflict,
                  "You have as many keys as you may: " + std::to_string(max_keys) +
                      " (llm.selfService.maxKeys). Delete one first.",
@@ -285,10 +286,11 @@ KeyService::Json KeyService::issue(gateway::AccountUser user, std::string name, 
   own.insert(own.end(), foreign.found.begin(), foreign.found.end());
   const auto has_expired = [&](const PersonalKey& one) { return now >= one.ends(person.lifetime); };
   sweep_keys(own, foreign, has_expired, now, change);
-  // A revoked key can be rotated, until a new key needs its room.
-  if (!rotated && std::cmp_greater_equal(std::ranges::count(own, false, &PersonalKey::is_rotated),
-                                         llm.self_service.max_keys))
-    sweep_keys(own, foreign, &PersonalKey::is_revoked, now, change);
+  // A revoked key can be rotated, so it counts until it is deleted. Those of other regions stay there.
+  const auto gives_way = [&](const PersonalKey& one) {
+    return one.is_revoked && !foreign.holders.contains(one.row->id);
+  };
+  if (!rotated && is_full(own, llm.self_service.max_keys)) sweep_keys(own, foreign, gives_way, now, change);
   KITH_CO_TRY(const PersonalKey* const former, find_room(own, rotated, llm.self_service.max_keys));
   if (!take_key_quota(user)) co_return too_many_new_keys();
 
