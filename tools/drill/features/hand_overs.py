@@ -59,7 +59,7 @@ def hand_over(world: World, user: str, at: Node) -> None:
     if all(fact.taken for fact in world.model.find(of("session", user=user))):
         log_in(world, user, at)
     session = world.held(of("session", user=user), at)
-    need(session.probe(at) and session not in world.notes.get("under the former cache key", []))
+    need(session.probe(at))
     soon(lambda: _begins(at), ELECTION_SECONDS)  # it waits until it knows that each member can take part
     cookie = _fetch_cookie(at, session.data)
 

@@ -29,12 +29,15 @@ def rotate_cache_key(world: World) -> None:
     if step == 0:
         world.set_secret("other-cache-key")
     elif step == 1:
-        former = world.secrets["cache-key"]
+        key = world.secrets["cache-key"]
         world.set_secret("cache-key", world.secrets["other-cache-key"])
-        world.set_secret("other-cache-key", former)
+        world.set_secret("other-cache-key", key)
         world.notes["under the former cache key"] = world.model.find(ENCRYPTED)
     else:
         # The guide waits until these have expired. No story can, so only what came later has to stay.
-        world.model.drop(lambda fact: fact in world.notes["under the former cache key"])
+        former = world.notes["under the former cache key"]
+        # What a session has given since then ends with it, and has its cookie as `data`.
+        cookies = [fact.data for fact in former if fact.kind == "session"]
+        world.model.drop(lambda fact: fact in former or (fact.kind == "session" and fact.data in cookies))
     world.notes["cache key steps"] += 1
     world.restart_in_turn()
