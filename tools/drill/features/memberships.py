@@ -23,6 +23,14 @@ def prepare(world: World) -> None:
         world.settings["apps"].append(world.app(name, policy))
 
 
+@part.hook
+def settle(world: World) -> None:
+    """docs/upgrading/README.md: a node that goes back ignores memberships, and admits guests."""
+    if world.has_old_node:
+        world.model.doubt(of("membership"))
+        world.model.drop(of("limited guest"))
+
+
 def opens(name: str, path: str, node: Node) -> Optional[bool]:
     with node.visitor() as browser:
         page = browser.open(path)

@@ -4,7 +4,7 @@ import html
 import re
 import secrets
 
-from ..model import Fact, Store
+from ..model import Fact, Store, of
 from ..node import Node
 from ..parts import Part, Refused, need
 from ..world import World
@@ -18,6 +18,13 @@ RULE = {"and": [{"equals": ["{{ corp.groups }}", "archive"]}]}
 def prepare(world: World) -> None:
     policy = {"authentication": {"idps": ["corp"]}, "authorization": {"rules": [RULE]}}
     world.settings["apps"].append(world.app("archive", policy))
+
+
+@part.hook
+def settle(world: World) -> None:
+    """docs/upgrading/README.md: a node that goes back ignores memberships."""
+    if world.has_old_node:
+        world.model.doubt(of("requested membership"))
 
 
 def ask_for_archive(world: World, user: str, at: Node) -> str:
