@@ -5,8 +5,10 @@
 // Marks are rows of their own. A node that wrote the membership itself could undo an extension.
 #include <algorithm>
 #include <boost/json/serialize.hpp>
+#include <utility>
 
 #include "base/text.h"
+#include "cluster/cluster_services.h"
 #include "gateway/mail/account_notice.h"
 #include "gateway/routes.h"
 #include "gateway/token_issuer.h"
@@ -47,15 +49,28 @@ std::string mark_body(const Membership& one) {
   return json::serialize(fields);
 }
 
+// The nodes that give turns, as this node sees them.
+std::vector<NodeId> homes_in(const UserStore& store) {
+  std::vector<NodeId> homes;
+  for (const cluster::Peers* peers : store.clusters())
+    homes.insert(homes.end(), peers->services().homes().begin(), peers->services().homes().end());
+  return homes;
+}
+
 }  // namespace
 
 runtime::Task<void> MembershipService::follow_ends() {
   const std::stop_token stop = scope_.stop_token();
   uint64_t settled = 0;
+  std::vector<NodeId> former_homes;
   for (MonoTime look_again{};;) {
     const bool has_slept =
         co_await runtime::sleep_until(parts_.loop, runtime::next_tick(parts_.loop.now(), kEndsLook), stop);
     if (!has_slept) co_return;
+    // Two nodes can both get a turn while a member comes or goes, and a cluster catches up just as its
+    // members come. So a node whose members have changed waits for the next look.
+    const std::vector<NodeId> homes = homes_in(parts_.store);
+    if (std::exchange(former_homes, homes) != homes) continue;
     const uint64_t revision = parts_.records.revision();
     if (!has_any() || !parts_.store.is_ready() || (revision == settled && parts_.loop.now() < look_again))
       continue;
