@@ -204,9 +204,8 @@ std::optional<Person> find_person(const ControlPlane& plane, const gateway::Gate
         std::ranges::count(providers, provider, &identity::ConnectorSettings::name) == 0)
       continue;
     recorded.connector = way->name;
-    const rows::RowPtr row =
-        plane.store().find(kPersonalKeyKind, KeyHolder::id_of(owner_name(way->name, recorded.subject)));
-    const std::optional<KeyHolder> holder = row ? KeyHolder::of(*row) : std::nullopt;
+    const std::optional<KeyHolder> holder =
+        KeyHolder::of_owner(plane.store(), owner_name(way->name, recorded.subject));
     identity::Identity who = holder ? holder->identities.front() : recorded;
     if (auto present = plane.users()->decide(who, {identity::Credential::admin_token}).claims)
       who.claims = *std::move(present);

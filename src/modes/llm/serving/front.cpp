@@ -365,8 +365,7 @@ class Front final : public gateway::Mode {
       if (!row) continue;
       const PersonalKey key(row);
       if (!has_hash(key.fields, hash)) continue;
-      const rows::RowPtr holder_row = all->find(kPersonalKeyKind, KeyHolder::id_of(key.owner()));
-      const std::optional<KeyHolder> holder = holder_row ? KeyHolder::of(*holder_row) : std::nullopt;
+      const std::optional<KeyHolder> holder = KeyHolder::of_owner(*all, key.owner());
       if (holder) return holder->identities.front().connector + ":" + holder->identities.front().subject;
     }
     return "";

@@ -21,8 +21,7 @@ bool note_presented_key(const gateway::RequestContext& context) {
 }
 
 void note_holder(const gateway::RequestContext& context, const state::Rows& all, const PersonalKey& key) {
-  const rows::RowPtr row = all.find(kPersonalKeyKind, KeyHolder::id_of(key.owner()));
-  if (const std::optional<KeyHolder> holder = row ? KeyHolder::of(*row) : std::nullopt)
+  if (const std::optional<KeyHolder> holder = KeyHolder::of_owner(all, key.owner()))
     gateway::note_person(context, holder->identities.front());
 }
 
