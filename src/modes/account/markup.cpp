@@ -355,10 +355,11 @@ class Overview {
       const std::string_view id = find_string(key, "id"), name = find_string(key, "name");
       const bool is_rotated = key.at("rotated").as_bool(), is_expired = key.at("expired").as_bool();
       const bool is_revoked = key.contains("revoked");
-      std::string buttons = is_rotated || is_expired || is_revoked || models.contains("error")
+      const std::string_view outcome =
+          is_revoked ? "You get a new key." : "You get a new key, and this one works for another hour.";
+      std::string buttons = is_rotated || is_expired || models.contains("error")
                                 ? ""
-                                : button("rotate_key", id, "Rotate", name,
-                                         "You get a new key, and this one works for another hour.");
+                                : button("rotate_key", id, "Rotate", name, outcome);
       buttons += button("delete_key", id, "Delete", name, "Whatever uses this key stops working.");
       const char* tag = key.contains("allowed_tools") ? R"( <span class="tag">With tools</span>)" : "";
       const std::string end = is_revoked ? label_html("Revoked. Make a new key.")

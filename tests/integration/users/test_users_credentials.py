@@ -794,9 +794,13 @@ class FactorsAtADirectory(OfFactors, AtADirectory):
         self.assertEqual(list(former.values()), [False] * 4)
         self.users("reset-factors", "lister")
         self.assertEqual([key.get("revoked") for key in self.users("show", "lister")["llm_keys"]], [True] * 4)
-        self.assertEqual(self.provider.command("users", "show", "lister").count(" revoked\n"), 4)
+        shown, _, revoked = self.provider.command("users", "show", "lister").partition("revoked_llm_keys: 4\n")
+        for key in self.users("show", "lister")["llm_keys"]:
+            self.assertRegex(shown, rf"{key['id']} .* {key['expires_at'][:10]}\S*\n")
+            self.assertIn(key["id"], revoked)
         person.browser = self.enroll("lister")
-        self.assertEqual(person.browser.get("/.kith/account").text.count("Revoked. Make a new key."), 4)
+        page = person.browser.get("/.kith/account").text
+        self.assertEqual((page.count("Revoked. Make a new key."), page.count(">Rotate</button>")), (4, 4))
 
         self.assertTrue(personal_key(self, person)())
         rotated = person.browser.request("POST", f"/.kith/account/api/keys/{min(former)}/rotate", None, SCRIPT).json()

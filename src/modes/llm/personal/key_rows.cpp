@@ -32,8 +32,7 @@ void PersonalKey::judge(const identity::Users* users, const KeyHolder& holder) {
 
 bool PersonalKey::expires_soon(Duration lifetime, WallTime now) const {
   const WallTime end = ends(lifetime);
-  return !is_rotated() && !is_revoked && now < end && end <= now + kKeyNotice &&
-         end > from_unix_ms(row->created_ms) + 24h;
+  return !is_rotated() && now < end && end <= now + kKeyNotice && end > from_unix_ms(row->created_ms) + 24h;
 }
 
 json::object PersonalKey::view(Duration lifetime) const {

@@ -116,9 +116,10 @@ int NodeCommands::show_user() {
                                 {"id", "client_id", "refresh_token", "created", "expires"}, "  ");
   const json::array& mcp_sessions = array_at(*body, "mcp_sessions");
   const json::array& mcp_accounts = array_at(*body, "mcp_accounts");
-  json::array llm_keys = array_at(*body, "llm_keys");
-  for (json::value& key : llm_keys)
-    if (key.is_object() && key.get_object().contains("revoked")) key.get_object()["expires_at"] = "revoked";
+  const json::array& llm_keys = array_at(*body, "llm_keys");
+  json::array revoked_keys;
+  for (const json::object& key : objects_in(llm_keys))
+    if (key.contains("revoked")) revoked_keys.push_back(key);
   const json::array& saml_apps = array_at(*body, "saml_apps");
   shell_.out << "mcp_sessions: " << mcp_sessions.size() << '\n'
              << table_of_fields(mcp_sessions, {"SESSION", "CLIENT", "IN FLIGHT"},
@@ -131,6 +132,9 @@ int NodeCommands::show_user() {
              << "saml_apps: " << saml_apps.size() << '\n'
              << table_of_fields(saml_apps, {"APP", "ENTITY ID", "LAST LOGIN"},
                                 {"app", "entity_id", "last_login"}, "  ");
+  if (!revoked_keys.empty())
+    shell_.out << "revoked_llm_keys: " << revoked_keys.size() << '\n'
+               << table_of_fields(revoked_keys, {"KEY", "NAME"}, {"id", "name"}, "  ");
   if (const json::array& tokens = array_at(*body, "admin_tokens"); !tokens.empty())
     shell_.out << "admin_tokens: " << tokens.size() << '\n'
                << table_of_fields(tokens, {"TOKEN", "NAME", "ROLE", "TEAM", "EXPIRES"},
