@@ -47,6 +47,7 @@ class _Forms(html.parser.HTMLParser):
     def __init__(self):
         super().__init__()
         self.forms = []
+        self._select = None
 
     def handle_starttag(self, tag, attributes):
         attributes = dict(attributes)
@@ -54,6 +55,17 @@ class _Forms(html.parser.HTMLParser):
             self.forms.append((attributes.get("action"), (attributes.get("method") or "get").upper(), []))
         elif tag in ("input", "button") and self.forms and attributes.get("name"):
             self.forms[-1][2].append((attributes["name"], attributes.get("value") or ""))
+        elif tag == "select" and self.forms:
+            self._select = attributes.get("name")
+        elif tag == "option" and self._select:
+            fields = self.forms[-1][2]
+            # The first option counts unless a later one is selected, and of two fields of a name the last is sent.
+            if "selected" in attributes or self._select not in dict(fields):
+                fields.append((self._select, attributes.get("value") or ""))
+
+    def handle_endtag(self, tag):
+        if tag == "select":
+            self._select = None
 
 
 class Cookies:

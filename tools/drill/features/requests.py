@@ -35,7 +35,7 @@ def ask_for_archive(world: World, user: str, at: Node) -> str:
         offer = re.search(r'href="([^"]+/\.kith/access\?[^"]+)"', refusal.text)
         page = browser.open(html.unescape(offer[1])) if offer else refusal
         if page.status == 200:
-            page = browser.submit(page, unit="d", text="For the audit")
+            page = browser.submit(page, text="For the audit")
         if "?request=" not in page.url:
             raise Refused(f"{user} cannot ask: {page.status} {page.url[:80]}")
         return str(page.url.rpartition("=")[2])
