@@ -123,9 +123,9 @@ class Node:
         self.process.env.pop("KITH_SECRET_PROVIDER", None)
         self.process.env.update(self._environment)
 
-    def try_command(self, *words: object) -> subprocess.CompletedProcess[str]:
+    def try_command(self, *words: object, program: Optional[pathlib.Path] = None) -> subprocess.CompletedProcess[str]:
         return subprocess.run(
-            [str(word) for word in (self._program, *words, "-c", self.file)],
+            [str(word) for word in (program or self._program, *words, "-c", self.file)],
             stdin=subprocess.DEVNULL,
             capture_output=True,
             text=True,

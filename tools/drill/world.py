@@ -297,6 +297,11 @@ class World:
         was_old = node.is_old
         self.write_config(node)
         done = node.try_command("restart", "--timeout", SETTLING_SECONDS)
+        # upgrading/compatibility.md: the operator reads what the earlier release ignores, and does as the refusal says.
+        if advice := re.search(r"(/proc/\d+/exe) restart --force", done.stdout + done.stderr):
+            done = node.try_command(
+                "restart", "--force", "--timeout", SETTLING_SECONDS, program=pathlib.Path(advice[1])
+            )
         if done.returncode == 0 or "restarted" in done.stdout:
             self._note_stop(node, in_order=True)
             self._note_start(node, is_hot=True)
