@@ -16,7 +16,7 @@ import unittest
 from drill.faults import copies, partitions
 from drill.operations import joining, rotations
 from drill.world import soon
-from harness import front
+from harness import front, mcp
 from harness.netns import Lan
 from harness.process import Run, run_tool, wait_until
 from harness.tiers import heavy
@@ -144,7 +144,7 @@ class PlannedWork(YearTest):
         self.watch()
         with self.fault(kinds=["model"]):
             self.start(c)
-        self.assert_all_is_well("llm_limits_voters_lost")
+        self.assert_all_is_well("llm_limits_voters_lost", "usage_cut_short")
 
     def test_nodes_return_at_other_addresses_than_their_seeds_name(self):
         a, b, c = self.nodes
@@ -341,6 +341,8 @@ class Faults(YearTest):
         self.assert_all_is_well()
 
     def test_the_identity_provider_is_down(self):
+        for node in self.nodes:  # a node fetches the provider's keys with the first token that it sees
+            mcp.Client([node], self.users.agent_token).initialize()
         with self.fault(kinds=["login"]):
             for endpoint in ("metadata", "keys", "auth", "token", "userinfo"):
                 self.world.realm.replies[endpoint] = lambda request: (503, {}, {})

@@ -4,6 +4,7 @@ import collections
 import contextlib
 import json
 import queue
+import re
 import threading
 import time
 import types
@@ -19,6 +20,7 @@ from drill.world import Programs, World
 from harness import balancer, front, mcp
 from harness.mcp_server import LEGACY, McpServer, text_result
 from harness.mock_provider import WELL_KNOWN
+from harness.process import wait_until
 from harness.testing import program
 
 PARTS = ("auth-keys", "grants", "logins", "clocks", "partitions", "small-faults")
@@ -86,7 +88,12 @@ class Year(World):
         if self.has_tls:
             text = text.replace("default-server ", "default-server ssl verify none ")
         more = [f"    server at{one.http_port} 127.0.0.1:{one.http_port} check\n" for one in self.backends[3:]]
-        balancer.haproxy_with(self.run, port, text + "".join(more))
+        haproxy = balancer.haproxy_with(self.run, port, text + "".join(more))
+        # HAProxy takes a server for up until its first check, and most of these have no node yet.
+        absent = MOST_NODES - len(self.nodes)
+        wait_until(
+            lambda: len(set(re.findall(r"Server (kith/\w+) is DOWN", haproxy.log_text()))) >= absent, 30, haproxy.tail
+        )
 
 
 class Users:
