@@ -58,11 +58,7 @@ std::optional<Request> request_in(const rows::RowPtr& row, WallTime now) {
 }  // namespace
 
 Result<Span> parse_span(std::string_view text) {
-  constexpr int64_t kHoursOfDay = 24;
-  const bool is_days = text.ends_with('d');
-  const Result<Duration> read = parse_duration(is_days ? std::string(text, 0, text.size() - 1) + "h" : text);
-  const Span span =
-      std::chrono::floor<Span>(read.value_or(Duration()) / 1s * Span(is_days ? kHoursOfDay : 1));
+  const Span span = std::chrono::floor<Span>(parse_duration(text).value_or(Duration()));
   if (span < 1s || span > kLongestSpan)
     return Error(Code::invalid, "expected a duration of up to 366 days, such as 30d, 8h or 90m",
                  Side::client);

@@ -92,6 +92,7 @@ Result<Duration> parse_duration(std::string_view text) {
                    : unit == "s"  ? 1e9
                    : unit == "m"  ? 60e9
                    : unit == "h"  ? 3600e9
+                   : unit == "d"  ? 86400e9
                                   : 0;
     if (scale == 0) return bad();
     total += number * scale;

@@ -4,6 +4,6 @@ http:
   writeTimeoutSeconds: 1.5
   idleTimeoutSeconds: 999999
 session:
-  lifetime: { maxTimeout: 1d, idleTimeout: "5 minutes" }
+  lifetime: { maxTimeout: 1w, idleTimeout: "5 minutes" }
 health:
   heartbeat: { interval: 1ms }

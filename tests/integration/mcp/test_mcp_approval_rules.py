@@ -117,7 +117,7 @@ class Verdicts(AgentTest):
 
     def test_a_verdict_of_rego_that_is_unclear_denies(self):
         agent = self.person().agent
-        for verdict in (1, "leads", "group", {"groups": []}, {"groups": [1]}, {"group": "x"}, {"lifetime": "2d"}):
+        for verdict in (1, "leads", "group", {"groups": []}, {"groups": [1]}, {"group": "x"}, {"lifetime": "2w"}):
             self.assertEqual(agent.text("rego_pay", verdict=verdict), DENIED, verdict)
         self.assertIn(WAITS, agent.text("both_pay", amount=500, verdict=False))
         self.assertIn(WAITS, agent.text("both_pay", amount=500, verdict="user"))

@@ -24,8 +24,9 @@ TEST(Duration, ReadsTheDocumentedForms) {
   EXPECT_EQ(*parse_duration("300ms"), 300ms);
   EXPECT_EQ(*parse_duration("1.5h"), 90min);
   EXPECT_EQ(*parse_duration("2h45m"), 165min);
+  EXPECT_EQ(*parse_duration("30d12h"), 732h);
   EXPECT_EQ(*parse_duration("0"), 0s);
-  for (const char* text : {"", "5", "-1s", "1d", "s", "1.2.3s", ".s", "1 s", "99999999999h"})
+  for (const char* text : {"", "5", "-1s", "1w", "s", "1.2.3s", ".s", "1 s", "99999999999h"})
     EXPECT_FALSE(parse_duration(text)) << text;
 }
 
