@@ -226,7 +226,7 @@ groups:
           summary: "{{ $labels.upstream }} of {{ $labels.route }} is unhealthy."
           description: It is ejected, or fails its requests or its health check.
       - alert: KithLoginsFailing
-        # At least about five failures in five minutes, so that one mistyped password does not count.
+        # At least about five failures in five minutes, so that one abandoned login does not count.
         expr: |
           sum by (job, namespace) (rate(kith_auth_logins_total{result="failed"}[5m])) > 0.015
             and sum by (job, namespace) (rate(kith_auth_logins_total{result="failed"}[5m]))
@@ -236,6 +236,17 @@ groups:
         annotations:
           summary: More logins fail than succeed.
           description: Check the identity provider. The log gives the reason for each failure.
+      - alert: KithPasswordsGuessed
+        # About thirty refusals in five minutes, which mistyping does not explain.
+        expr: |
+          sum by (job, namespace) (rate(kith_auth_attempts_refused_total[5m])) > 0.1
+            and sum by (job, namespace) (rate(kith_auth_attempts_refused_total[5m]))
+              > sum by (job, namespace) (rate(kith_auth_logins_total{result="succeeded"}[5m]))
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: More passwords and second factors are refused than logins succeed.
+          description: The dashboard's Activity page names the people, the addresses and the causes.
       - alert: KithConnectorUnhealthy
         expr: kith_connector_healthy == 0
         for: 2m

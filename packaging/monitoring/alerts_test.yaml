@@ -362,6 +362,19 @@ tests:
               description: "Check the identity provider. The log gives the reason for each failure."
   - interval: 1m
     input_series:
+      - { series: 'kith_auth_logins_total{job="kith", instance="a", result="succeeded"}', values: 0+1x50 }
+      - { series: 'kith_auth_attempts_refused_total{job="kith", instance="a", step="password"}', values: 0+2x19 40+20x30 }
+    alert_rule_test:
+      - { alertname: KithPasswordsGuessed, eval_time: 19m, exp_alerts: [] }
+      - alertname: KithPasswordsGuessed
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { job: kith, severity: warning }
+            exp_annotations:
+              summary: "More passwords and second factors are refused than logins succeed."
+              description: "The dashboard's Activity page names the people, the addresses and the causes."
+  - interval: 1m
+    input_series:
       - { series: 'kith_connector_healthy{job="kith", instance="a", connector="corp"}', values: 1+0x19 0+0x30 }
       - { series: 'kith_connector_healthy{job="kith", instance="b", connector="corp"}', values: 1+0x50 }
     alert_rule_test:

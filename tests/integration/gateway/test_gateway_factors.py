@@ -4,6 +4,7 @@ import concurrent.futures
 import copy
 import html
 import json
+import re
 
 import test_identity_recheck as recheck
 from factors_scene import ASKS, ENROLLS, MFA, WithFactors
@@ -13,7 +14,7 @@ from harness.cluster import PASSWORD
 from harness.factors import SECURITY, Passkey, heading, passkey_options, shown_secrets, totp
 from harness.faults import FaultProxy
 from harness.regions import loopback
-from harness.settle import settle
+from harness.settle import control, settle
 from harness.testing import seen_headers
 from ldap_scene import GROUPS, user_dn
 
@@ -23,7 +24,7 @@ class InACluster(WithFactors, recheck.Directory):
         "stayer plain coder racer early guesser recoverer half ES256 RS256 EdDSA counted strict other broken".split()
     )
     names += "stepper client asserted beside binder granted manager late loser promoted alone leaver mover".split()
-    names += "carrier operator quitter reloader finisher prober bare spender lister".split()
+    names += "carrier operator quitter reloader finisher prober bare spender lister fumbler".split()
     second_factor = {"requiredForGroups": ["Wheel"], "passkeyLogin": True}
 
     def bind(self, name, password, node="b"):
@@ -43,6 +44,21 @@ class InACluster(WithFactors, recheck.Directory):
         self.assertEqual((browser.step(page, "end").status, self.status(browser)), (400, 401))
         seen = seen_headers(browser.step(page, "code", code=totp(seed, 1)))
         self.assertEqual((seen["x-acr"], seen["x-amr"]), (MFA, "pwd,otp,mfa"))
+
+    def test_a_wrong_password_and_a_wrong_code_are_counted_and_right_ones_are_not(self):
+        def refused():
+            text = "".join(control(node, "/metrics")["text"] for node in self.provider.nodes)
+            pattern = r'kith_auth_attempts_refused_total{step="%s"} (\d+)'
+            return [sum(map(int, re.findall(pattern % step, text))) for step in ("password", "second_factor")]
+
+        passwords, codes = refused()
+        seed = self.enroll("fumbler").seed
+        self.assertEqual(self.browser().login("/echo", "fumbler", "wrong").status, 403)
+        self.assertEqual(refused(), [passwords + 1, codes])
+        browser, page = self.begin("fumbler")
+        self.assertEqual(browser.step(page, "code", code=totp(seed, 9)).status, 403)
+        self.assert_in(browser.step(page, "code", code=totp(seed, 1)))
+        self.assertEqual(refused(), [passwords + 1, codes + 1])
 
     def test_an_app_counts_only_after_a_first_code_and_gets_the_usual_parameters(self):
         browser, page = self.begin("half", SECURITY)

@@ -82,7 +82,8 @@ ChosenCallback choose_callback(const RequestContext& context,
 LoginFlow::LoginFlow(const Routes& routes, runtime::Ports& ports, runtime::Scope& scope,
                      SessionManager& sessions,
                      const std::vector<std::unique_ptr<identity::Connector>>& connectors,
-                     std::shared_ptr<const state::CookieKeys> cookie_keys, Counters& counters, Log log)
+                     std::shared_ptr<const state::CookieKeys> cookie_keys, Counters& counters,
+ metrics::Cells& metrics, Log log)
     : routes_(routes),
       ports_(ports),
       scope_(scope),
@@ -93,7 +94,10 @@ LoginFlow::LoginFlow(const Routes& routes, runtime::Ports& ports, runtime::Scope
       tickets_(std::move(cookie_keys), ports.entropy),
       bookmarks_(routes.cookies),
       counters_(counters),
-      log_(std::move(log)) {}
+      refused_passwords_(refusal_counter(metrics, LoginStep::password)),
+      log_(std::move(log)) {
+  refusal_counter(metrics, LoginStep::second_factor);  // a rate needs the series before its first refusal
+}
 
 identity::Connector* LoginFlow::find_connector(std::string_view name) const {
   for (const auto& connector : connectors_)

@@ -10,6 +10,7 @@
 #include "gateway/answers.h"
 #include "gateway/login/bookmarks.h"
 #include "gateway/login/hand_over.h"
+#include "gateway/login/refusal_counter.h"
 #include "gateway/login/ticket.h"
 #include "gateway/login/transaction.h"
 #include "gateway/policy/login_request.h"
@@ -26,7 +27,8 @@ class LoginFlow {
   // All outlive it.
   LoginFlow(const Routes& routes, runtime::Ports& ports, runtime::Scope& scope, SessionManager& sessions,
             const std::vector<std::unique_ptr<identity::Connector>>& connectors,
-            std::shared_ptr<const state::CookieKeys> cookie_keys, Counters& counters, Log log);
+            std::shared_ptr<const state::CookieKeys> cookie_keys, Counters& counters,
+            metrics::Cells& metrics, Log log);
 
   // Responds to a request that needs a login: a browser's navigation is sent on its way, the rest gets 401.
   // The status is never 2xx, which a forward auth proxy would take for permission. context.client.origin()
@@ -122,6 +124,7 @@ class LoginFlow {
   SignalLedger* ledger_ = nullptr;
   SessionParticipants* participants_ = nullptr;
   Counters& counters_;
+  metrics::Counter& refused_passwords_;
   Log log_;
 };
 
