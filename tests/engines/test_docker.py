@@ -227,14 +227,18 @@ class QuickStart(DockerTest):
         # Only the backup has a stored secret, so the empty node cannot become healthy.
         self.sh("docker compose exec -T kith kith secrets set mail.password", "a-password")
         mail = "mail: { webhook: 'http://wiki:3000', password: <mail.password> }\n"
-        self.sh("docker compose exec -T kith sh -c 'cat >>kith.yaml'", mail)
+        self.sh("docker compose exec -T kith sh -c 'cat >page.html'", "{{ content }}")
+        pages = "pages: { templates: { default: page.html } }\n"
+        self.sh("docker compose exec -T kith sh -c 'cat >>kith.yaml'", mail + pages)
         self.sh(f"{KITH} reload")
         self.sh(BACK_UP)
-        self.assertIn("master-key", (self.folder / "secrets.yaml").read_text())
-        self.assertIn("wiki.localhost", (self.folder / "kith.yaml").read_text())
-        self.assertEqual((self.folder / "kith-backup.db").stat().st_mode & 0o077, 0)
+        packed = self.sh("tar -t -f kith-files.tar")
+        self.assertLessEqual({"./kith.yaml", "./page.html", "./secrets.yaml"}, set(packed.split()))
+        self.assertNotIn("kith.db", packed)
+        for name in ("kith-backup.db", "kith-files.tar"):
+            self.assertEqual((self.folder / name).stat().st_mode & 0o077, 0)
 
-        self.sh("docker compose down -v -t 0; chmod 644 secrets.yaml")
+        self.sh("docker compose down -v -t 0")
         self.sh(FILL_VOLUME)
         self.host.wait_for(f"cd /shared/home; {KITH} status | grep started_empty")
         self.sh(RESTORE)

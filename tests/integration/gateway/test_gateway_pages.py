@@ -90,6 +90,12 @@ class Templates(ProcessTest):
         self.assertIn('src="data:image/svg+xml;base64,PHN2Zy8+"', form.text)
         self.assertIn("img-src data:", form.header("Content-Security-Policy"))
 
+    def test_a_node_serves_without_its_logo_and_says_so(self):
+        cluster = self.make_cluster(names=("a",), customize=lambda config, _: config.update(pages={"logo": "gone.png"}))
+        form = self.browser(cluster.start()).open("/echo")
+        self.assertEqual((form.status, "data:image" in form.text), (200, False))
+        self.assertRegex(cluster.a.process.log_text(), r"pages have no logo: .*gone\.png")
+
     def test_templates_replace_the_layout_and_follow_their_files(self):
         default = self.run_.path("default.html", "<h1>{{ site_name }}: {{title}}</h1>{{ content }}")
         error = self.run_.path("error.html")

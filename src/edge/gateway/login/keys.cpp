@@ -79,6 +79,9 @@ config::Key<PagesConfig> logo_key() {
     if (!name) return;
     out.logo_file = reader.absolute(name->text);
     const auto content = reader.around().files->read(out.logo_file, kMaxLogoBytes);
+    // Neither a revision nor a backup holds the image, and its lack must not keep a node from serving.
+    if (!content && content.error().code() == Code::not_found)
+      return reader.slip_at("pages.logo", "pages have no logo: " + content.error().message());
     if (!content) return reader.mismatch(node, shape.expected, content.error().message());
     const std::string type(image_type(*content));
     if (type.empty()) return reader.mismatch(node, shape.expected, "it is none of these");

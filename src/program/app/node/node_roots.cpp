@@ -79,6 +79,7 @@ std::vector<std::string> names_of_needed_files(const Config& config, const std::
   if (config.has_cluster_file) add(std::filesystem::path(cluster_file_of(config_file)).filename().string());
   for (const http::TlsProfileConfig& profile : config.gateway.tls) std::ranges::for_each(profile.files, add);
   for (const auto& key : config.gateway.assertions.signing_keys) add(key.file);
+  add(config.gateway.pages.logo_file);
   return names;
 }
 
