@@ -208,6 +208,8 @@ Task<admin::ControlReply> serve_visit(admin::ControlPlane& plane, bool is_call,
     visit.tool = find_string(body, "tool");
     visit.arguments = json::serialize(object_at(body, "arguments"));
   }
+  // Whoever looks at a server's tools expects agents to see the same ones.
+  if (!is_call) app->state->lists_changed = plane.now();
   NodeState& state = served->node_state();
   runtime::Loop* there = state.any_loop();
   if (there == nullptr) co_return admin::control_failure(503, "the MCP gateway is starting");

@@ -166,6 +166,17 @@ class Applications(Company):
 
 
 class Tools(Company):
+    def test_agents_see_the_tools_that_an_administrator_has_just_seen(self):
+        self.start()
+        server = self.server()
+        self.kith("tools", "add", "ledger", "--url", server.url, "--everyone")
+        token = self.node.agent_token()
+        self.assertEqual(mcp.Client([self.node], token).initialize().tools(), ["ledger_whoami"])
+        server.lists["tools"].clear()
+        server.tool("fresh", server.handlers["tools/call", "whoami"])
+        self.assertIn("fresh", self.kith("tools", "show", "ledger"))
+        self.assertNotIn("ledger_whoami", mcp.Client([self.node], token).initialize().tools())
+
     def test_the_first_server_brings_the_gateway_and_the_last_takes_it_along(self):
         self.start()
         server = self.server()
