@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { withLogins } from "../src/activity/logins.ts";
-import { sentencesOf } from "../src/activity/words.ts";
+import { sentencesOf, whoOf } from "../src/activity/words.ts";
 
 const at = (minute) => `2028-03-01T10:0${minute}:00.000Z`;
 const idAt = (minute) => `${Date.parse(at(minute)).toString(16).padStart(12, "0")}0000aa`;
@@ -28,6 +28,11 @@ test("the logins in memory pass the same filters", () => {
     [{ since: "2028-03-02" }, []],
   ])
     assert.deepEqual(minutesOf(withLogins({ entries: [], next: null }, logins, filter, "")), minutes);
+});
+
+test("an LDAP application is named as on its page, and not by its DN", () => {
+  const bind = { kind: "sign_in", app: "ldap:nas", key: "cn=nas,ou=services,dc=example,dc=test" };
+  assert.equal(whoOf(bind), "The application nas");
 });
 
 test("a call says who made it, and whether its cost is known", () => {

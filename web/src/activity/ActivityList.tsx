@@ -125,6 +125,7 @@ export function ActivityList({ filter, isBrief }: ListProps) {
     { name: "What", cell: (entry) => <Headline entry={entry} /> },
     {
       name: "Who",
+      style: "wide",
       cell: (entry) => (
         <>
           <Who entry={entry} />

@@ -89,6 +89,20 @@ function useRawFields(entry: HistoryEntry): Record<string, string> {
   );
 }
 
+const BODIES = { request_body: "Request", provider_request_body: "Request to the provider", response_body: "Response" };
+
+function Bodies({ raw }: { raw: Record<string, string> }) {
+  return Object.entries(BODIES).map(
+    ([field, title]) =>
+      raw[field] && (
+        <details key={field}>
+          <summary>{title}</summary>
+          <pre className="arguments">{raw[field]}</pre>
+        </details>
+      ),
+  );
+}
+
 export function Entry({ entry, comment, onClose }: { entry: HistoryEntry; comment?: string; onClose: () => void }) {
   const may = useMay();
   const raw = useRawFields(entry);
@@ -110,9 +124,10 @@ export function Entry({ entry, comment, onClose }: { entry: HistoryEntry; commen
         {hasAppPage && <Link to={withQuery("/apps", { name: app })}>Go to {app}</Link>}
         {request_id && <Link to={withQuery("/activity", { request_id })}>All entries of this request</Link>}
       </div>
+      <Bodies raw={raw} />
       <details>
         <summary>Raw fields</summary>
-        <Facts facts={raw} />
+        <Facts facts={Object.fromEntries(Object.entries(raw).filter(([field]) => !(field in BODIES)))} />
       </details>
     </Modal>
   );
