@@ -38,7 +38,7 @@ export function StartLdap() {
     );
     setDone(true);
   };
-  if (isDone) return <Notice tone="good">Kith serves LDAP now.</Notice>;
+  if (isDone) return <Notice tone="good">Kith serves LDAP now. In a container, publish its port too.</Notice>;
   return (
     <>
       <Notice tone="accent">
