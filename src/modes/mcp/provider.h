@@ -100,6 +100,7 @@ class ServerState {
   // As of its last `initialize`: it keeps state or runs tasks, which only a client with a session can use.
   std::atomic<bool> needs_session{false}, was_initialized{false};
   std::atomic<WallTime> lists_changed{WallTime()};  // what was asked before is no longer of use
+  std::atomic<size_t> visited_tools{0};             // a digest of those that an administrator last saw
   std::atomic<bool> refuses_initialize{false}, mirrors_arguments{false};
   std::atomic<bool> is_stdio{false};       // `kith bridge` runs it
   std::atomic<bool> needs_proxy{false};    // there was no direct way to it

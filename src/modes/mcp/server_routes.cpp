@@ -39,6 +39,14 @@ const App* find_server_named(const Provider& provider, std::string_view name) {
 
 json::value shown_json(std::string_view text) { return parse_json(text, kShownJsonLimits).value_or(nullptr); }
 
+// Whoever has seen a server's new tools expects agents to see them too. The dashboard asks often, so the
+// cached lists stay while the tools are those of the last visit.
+void drop_outdated_lists(ServerState& server, const std::vector<ToolList::Tool>& tools, WallTime now) {
+  size_t digest = 1;
+  for (const ToolList::Tool& tool : tools) digest += std::hash<std::string_view>{}(tool.text);
+  if (server.visited_tools.exchange(digest) != digest) server.lists_changed = now;
+}
+
 // refusal: why the caller may call nothing, or "". The references outlive the task, here and below.
 Task<void> list_for_visit(Call& call, const App& app, const std::string& refusal, json::object& body) {
   json::array& tools = body["tools"].emplace_array();
@@ -54,6 +62,7 @@ Task<void> list_for_visit(Call& call, const App& app, const std::string& refusal
                                     : printable(listed.error().message(), 1000);
     co_return;
   }
+  drop_outdated_lists(*app.state, *listed, call.services.loop.wall_now());
   for (const ToolList::Tool& tool : *listed) {
     Target target;
     target.name = tool.name;
@@ -208,8 +217,6 @@ Task<admin::ControlReply> serve_visit(admin::ControlPlane& plane, bool is_call,
     visit.tool = find_string(body, "tool");
     visit.arguments = json::serialize(object_at(body, "arguments"));
   }
-  // Whoever looks at a server's tools expects agents to see the same ones.
-  if (!is_call) app->state->lists_changed = plane.now();
   NodeState& state = served->node_state();
   runtime::Loop* there = state.any_loop();
   if (there == nullptr) co_return admin::control_failure(503, "the MCP gateway is starting");
