@@ -117,7 +117,8 @@ Gateway::Gateway(Services services, std::shared_ptr<const Routes> routes)
   });
   if (routes_->receives_signals) signals_ = std::make_unique<Signals>(services_, *routes_);
   login_ = std::make_unique<LoginFlow>(*routes_, services_.ports, scope_, *sessions_, services_.connectors,
-                                       state::login_keys(services_.stores, keys), counters_, *services_.metrics, log_);
+                                       state::login_keys(services_.stores, keys), counters_,
+                                       *services_.metrics, log_);
   if (signals_) login_->consult(signals_->ledger());
   if (FactorFlow::is_needed(services_, *routes_)) {
     factors_ = std::make_unique<FactorFlow>(*login_, services_, *routes_);

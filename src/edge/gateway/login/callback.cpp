@@ -189,7 +189,7 @@ runtime::Task<void> LoginFlow::complete(RequestContext& context, identity::Conne
       page && !page->failure.empty()) {
     note_typed_name(context, connector.name(), typed_name);
     note_refused_sign_in(context, page->failure);
-    refused_passwords_.add();
+    if (page->status < 500) refused_passwords_.add();  // a directory that is down refuses nothing
   }
   identity::Identity* proven = result ? std::get_if<identity::Identity>(&*result) : nullptr;
   if (proven != nullptr) {

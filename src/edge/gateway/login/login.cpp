@@ -83,7 +83,7 @@ LoginFlow::LoginFlow(const Routes& routes, runtime::Ports& ports, runtime::Scope
                      SessionManager& sessions,
                      const std::vector<std::unique_ptr<identity::Connector>>& connectors,
                      std::shared_ptr<const state::CookieKeys> cookie_keys, Counters& counters,
- metrics::Cells& metrics, Log log)
+                     metrics::Cells& metrics, Log log)
     : routes_(routes),
       ports_(ports),
       scope_(scope),
