@@ -37,7 +37,7 @@ std::vector<std::string_view> split(std::string_view text, char separator);
 std::optional<uint64_t> parse_u64(std::string_view text);
 
 // Go-style duration text as the documented configuration uses it: "300ms", "1.5h", "2h45m", "0".
-// Units ns, us, ms, s, m, h. Negative values are refused.
+// Units ns, us, ms, s, m, h and, beyond Go's, d. Negative values are refused.
 Result<Duration> parse_duration(std::string_view text);
 std::string format_duration(Duration duration);
 

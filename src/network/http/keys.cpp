@@ -295,7 +295,7 @@ Keys<RedirectConfig> redirect_keys() {
 // Guides to HSTS give it in seconds or days.
 Codec<Duration> hsts_age() {
   return leaf<Duration>(
-      {Shape::Kind::text, "a duration in s, m or h, such as 8760h for a year"},
+      {Shape::Kind::text, "a duration such as 365d"},
       [](const std::string& value) -> Result<Duration> {
         const Result<Duration> age = parse_duration(value);
         if (!age || *age < Duration::zero()) return plain_mismatch();

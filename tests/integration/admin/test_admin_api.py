@@ -194,6 +194,13 @@ class SingleNode(unittest.TestCase):
             ["backup.restored", "POST /backups"],
         )
 
+    def test_days_are_stored_as_hours_which_every_release_reads(self):
+        node = self.another_node("days").start()
+        provider = {"name": "p", "type": "openai", "api_key": "sk-1", "enabled": False}
+        node.api.call("POST", "/providers", provider | {"timeout": "1d", "drain_timeout": "90s"})
+        stored = node.api.get("/providers/p")
+        self.assertEqual((stored["timeout"], stored["drain_timeout"]), ("24h", "90s"))
+
     def test_resealing_moves_credentials_to_the_storage_key(self):
         node = self.another_node("resealed").start()
         node.api.call("POST", "/providers", {"name": "p", "type": "openai", "api_key": "sk-1", "enabled": False})

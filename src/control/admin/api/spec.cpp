@@ -71,8 +71,12 @@ Result<std::string> in_format(std::string_view format, std::string text) {
   if (format == "name") return plain_id(text);
   if (format == "uri" && !http::parse_url(text))
     return Error(Code::invalid, "expected an http or https URL without credentials");
-  if (format == "go-duration" && !parse_duration(text))
-    return Error(Code::invalid, "expected a duration such as 500ms, 30s or 72h");
+  if (format == "go-duration") {
+    const Result<Duration> duration = parse_duration(text);
+    if (!duration) return Error(Code::invalid, "expected a duration such as 500ms, 30s or 72h");
+    // The text may be stored in a row, and earlier releases know no days.
+    if (text.find('d') != std::string::npos) return format_duration(*duration);
+  }
   if (format == "regex") {
     const RE2 pattern(text, RE2::Quiet);
     if (!pattern.ok()) return Error(Code::invalid, "is no RE2 expression: " + printable(pattern.error()));
