@@ -52,7 +52,8 @@ def start_prometheus(run, targets):
 @slow("runs promtool and Prometheus")
 class Rules(ProcessTest):
     def test_promtool_passes_the_test_of_every_rule(self):
-        run_tool(["promtool", "test", "rules", MONITORING / "alerts_test.yaml"])
+        # It computes for over five seconds, and gets a tenth of a core beside the other tests.
+        run_tool(["promtool", "test", "rules", MONITORING / "alerts_test.yaml"], timeout=240)
         tested = set(re.findall(r"- alertname: (\w+)", (MONITORING / "alerts_test.yaml").read_text()))
         self.assertEqual(tested, set(re.findall(r"- alert: (\w+)", RULES)))
 
@@ -67,7 +68,7 @@ class Rules(ProcessTest):
                 self.run_.path("r.json", json.dumps({"groups": [{"name": "g", "rules": rules}]})),
             ]
         )
-        sources = "".join(path.read_text() for path in (ROOT / "src").glob("**/*.cpp"))
+        sources = "".join(path.read_text() for kind in ("cpp", "h") for path in (ROOT / "src").glob(f"**/*.{kind}"))
         names = set(re.findall(r"\bkith_(\w+?)(?:_bucket|_count|_sum)?\b", RULES + " ".join(queries)))
         self.assertEqual([name for name in sorted(names) if f'"{name}"' not in sources], [])
 
