@@ -111,6 +111,7 @@ async function addApplication(ann, bob) {
   await ann.check("forty-users");
   await ann.open("Applications");
   await ann.button("Add an application").click();
+  await ann.page.getByRole("radio", { name: "Behind Kith", exact: true }).click();
   await ann.fill({ Host: "ci.localhost", Upstream: await ask("upstream") });
   await ann.page.getByRole("checkbox", { name: "staff", exact: true }).check();
   await ann.button("Continue").click();
