@@ -195,6 +195,19 @@ Result<Database::Connection> connect_to_read(const std::string& path, bool with_
   return connection;
 }
 
+// Without a lock in PATH-shm, the writer's next checkpoint would empty the log during the read. A file
+// without PATH-shm has no writer, and a reader that locks would create it.
+Result<Database::Connection> connect_beside_writer(const std::string& path) {
+  const bool with_log = size_of_file(path + "-journal") == 0;
+  std::error_code ignored;
+  if (with_log && size_of_file(path + "-shm") > 0 && std::filesystem::exists(log_path_of(path), ignored)) {
+    Result<Database::Connection> locking = connect_to(
+        "file:" + http::encode_component(path) + "?readonly_shm=1", SQLITE_OPEN_READONLY | SQLITE_OPEN_URI);
+    if (locking && query_number(locking->get(), "PRAGMA schema_version")) return locking;
+  }
+  return connect_to_read(path, with_log);
+}
+
 void close_as_it_is(Database::Connection& connection) {
   if (connection) sqlite3_db_config(connection.get(), SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
   connection.reset();

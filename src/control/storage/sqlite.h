@@ -70,6 +70,8 @@ Result<Database::Connection> connect_to(const std::string& path, int flags);
 // to roll back a journal that a crash has left, so it works on a full or read-only disk. Nobody may write to
 // the file meanwhile.
 Result<Database::Connection> connect_to_read(const std::string& path, bool with_log);
+// Opens for reading a file that another process may be writing, and writes nothing, not even a rollback.
+Result<Database::Connection> connect_beside_writer(const std::string& path);
 // Closes without a checkpoint. A normal close would move the write-ahead log into the file and remove it.
 void close_as_it_is(Database::Connection& connection);
 Result<bool> has_table(sqlite3* connection, std::string_view name);

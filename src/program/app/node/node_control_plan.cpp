@@ -27,8 +27,7 @@ Result<void> rehearse_database(const Config& config) {
     if (denial == 0 || denial == EROFS) return {};
     return platform::with_advice_for_file(platform::system_error(denial, "creating " + lock), lock);
   }
-  // With a rollback journal, SQLite would write. A read beside the node's writes may fail for no reason.
-  const auto connection = storage::connect_to_read(path, storage::size_of_file(path + "-journal") == 0);
+  const auto connection = storage::connect_beside_writer(path);
   if (!connection) return {};
   const Result<size_t> schema = storage::schema_version(connection->get(), storage::rows_schema());
   if (schema || schema.error().side() != Side::config) return {};

@@ -87,8 +87,7 @@ Result<void> rehearse_renames(const Config& config, const part::StateFiles& stat
   if (last == users::types_of(config.gateway.connectors) || !files.exists(key_file)) return {};
   platform::SystemEntropy entropy;
   const Result<crypto::Secret> key = roots::load_disk_key(key_file, files, entropy);
-  const auto connection =
-      storage::connect_to_read(database, storage::size_of_file(database + "-journal") == 0);
+  const auto connection = storage::connect_beside_writer(database);
   if (!key || !connection) return {};
   rows::Table table;
   const auto merge = [&table](rows::RowPtr row, uint64_t /*fingerprint*/) { table.merge(std::move(row)); };

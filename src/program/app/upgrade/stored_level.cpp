@@ -14,15 +14,10 @@ namespace {
 
 constexpr size_t kMaxDecisionBytes = 4096;
 
-// A rollback journal would make SQLite write.
-Result<storage::Database::Connection> connect_without_trace(const std::string& database) {
-  return storage::connect_to_read(database, storage::size_of_file(database + "-journal") == 0);
-}
-
 // Every later release adds a checksum file and the table of checkpoints, and a manifest to its backups.
 bool is_database_of_0_2(const std::string& path, runtime::Files& files) {
   if (files.exists(path + ".witness")) return false;
-  const Result<storage::Database::Connection> connection = connect_without_trace(path);
+  const Result<storage::Database::Connection> connection = storage::connect_beside_writer(path);
   if (!connection) return false;
   const auto has = [&connection](std::string_view table, bool if_unreadable) {
     return storage::has_table(connection->get(), table).value_or(if_unreadable);
@@ -82,7 +77,7 @@ Result<void> save_decision(const Decision& decision, const std::string& path, ru
 Result<std::vector<rows::RowPtr>> read_stored_rows(const std::string& database) {
   std::vector<rows::RowPtr> found;
   if (storage::size_of_file(database) == 0) return found;
-  KITH_TRY(const storage::Database::Connection connection, connect_without_trace(database));
+  KITH_TRY(const storage::Database::Connection connection, storage::connect_beside_writer(database));
   KITH_TRY_VOID(storage::scan_rows(connection.get(), [&found](rows::RowPtr row, uint64_t /*fingerprint*/) {
     found.push_back(std::move(row));
   }));
