@@ -67,13 +67,13 @@ runtime::Task<void> MembershipService::follow_ends() {
     const bool has_slept =
         co_await runtime::sleep_until(parts_.loop, runtime::next_tick(parts_.loop.now(), kEndsLook), stop);
     if (!has_slept) co_return;
+    if (!has_any()) continue;
     // Two nodes can both get a turn while a member comes or goes, and a cluster catches up just as its
     // members come. So a node whose members have changed waits for the next look.
     const std::vector<NodeId> homes = homes_in(parts_.store);
     if (std::exchange(former_homes, homes) != homes) continue;
     const uint64_t revision = parts_.records.revision();
-    if (!has_any() || !parts_.store.is_ready() || (revision == settled && parts_.loop.now() < look_again))
-      continue;
+    if (!parts_.store.is_ready() || (revision == settled && parts_.loop.now() < look_again)) continue;
     settled = revision;
     // This node's clock may pass an end before the members' does.
     const WallTime now = parts_.loop.wall_now();
