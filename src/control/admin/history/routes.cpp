@@ -258,9 +258,6 @@ runtime::Task<ControlReply> list_latest(History& history, ControlRequest request
 
 std::optional<int64_t> parse_history_time(std::string_view text, WallTime now, bool is_end) {
   constexpr size_t kDateBytes = 10;
-  constexpr uint64_t kMaxDays = 36'500;
-  if (const auto days = text.ends_with('d') ? parse_u64(text.substr(0, text.size() - 1)) : std::nullopt)
-    return std::max<int64_t>(0, unix_ms(now) - static_cast<int64_t>(std::min(*days, kMaxDays)) * kDayMs);
   if (const Result<Duration> age = parse_duration(text))
     return std::max<int64_t>(0, unix_ms(now) - *age / 1ms);
   const std::optional<int64_t> day_ms = parse_date(text.substr(0, kDateBytes));
