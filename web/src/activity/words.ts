@@ -1,6 +1,6 @@
 // An entry of the history in plain words.
 import type { AuditedUser, AuditEntry, HistoryEntry } from "../api/types";
-import { labelOf, titleOf } from "../apps/words";
+import { isLdapApp, labelOf, titleOf } from "../apps/words";
 import { actionOf, targetOf } from "../pages/auditWords";
 import { count, dollars, milliseconds, NONE, plural } from "../ui/format";
 
@@ -27,7 +27,7 @@ export function whoOf(entry: HistoryEntry): string {
   if (entry.actor_user) return nameOfAudited(entry.actor_user);
   if (entry.actor) return entry.actor === "erased" ? "An erased user" : entry.actor;
   // The key of an LDAP application is its DN, and the application has a shorter name.
-  if (entry.key && entry.app?.startsWith("ldap:")) return `The application ${titleOf(entry.app)}`;
+  if (entry.key && entry.app && isLdapApp(entry.app)) return `The application ${titleOf(entry.app)}`;
   const key = entry.key_name || entry.key;
   return entry.user_name || personOf(entry).subject || (key ? `The key ${key}` : "");
 }

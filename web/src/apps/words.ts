@@ -39,6 +39,7 @@ export const wordsFor = (field: string) => FIELD_WORDS[field] ?? label(field);
 export const LDAP_PROVIDER = "ldapProvider";
 
 /** The name of an LDAP application begins with its type, which the pages show apart. */
+export const isLdapApp = (name: string) => name.startsWith("ldap:");
 export const titleOf = (name: string) => name.replace(/^ldap:/, "");
 
 /** Returns the name for a list that has no column of types. */
