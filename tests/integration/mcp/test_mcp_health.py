@@ -155,6 +155,8 @@ class Stdio(HealthTest):
 
     def reload(self):
         """Waits for the process that lists the tools, which the next test would else take for its own."""
+        wait_until(self.bridge.started, 60, self.bridge.process.tail)  # the node's try at its start
+        self.bridge.wait_until_none_runs()
         count = len(self.bridge.started())
         said = self.command("reload")
         wait_until(lambda: len(self.bridge.started()) > count, 60, self.bridge.process.tail)
