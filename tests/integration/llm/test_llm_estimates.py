@@ -6,6 +6,7 @@ import dataclasses
 import random
 
 from harness.billing_provider import CACHED_PRICE, INPUT_PRICE, PRICING, PromptCache
+from harness.process import wait_until
 from harness.settle import settle
 from harness.tiers import slow
 from llm_bills import CLAUDE, GPT, BillTest, Call
@@ -53,6 +54,16 @@ class Conversation:
             call.leave()
             return response.status
 
+    def turn_until_admitted(self, node, **how):
+        """A node stores a turn's count after the response. Until then it goes by size, and a refusal costs nothing."""
+        history = list(self.turns)
+
+        def is_admitted():
+            self.turns = list(history)
+            return self.turn(node, **how) == 200
+
+        wait_until(is_admitted, 30, "the turn is admitted")
+
 
 class Estimates(BillTest):
     def setUp(self):
@@ -88,13 +99,16 @@ class OneNode(Estimates):
                 self.assertEqual(status_of([history[0], ("assistant", "I have not."), *history[2:]]), 429)
                 self.assertEqual(status_of(list(history), key=self.key(user_path=team.path)), 429)
                 self.assertEqual(status_of(list(history), text=words(LONG // 4)), 429)
-                self.assertEqual(talk.turn(**short), 200)
+                talk.turn_until_admitted(**short)
 
     def test_a_cached_conversation_is_reserved_as_a_miss(self):
         team = self.team(2.05 * LONG * INPUT_PRICE)
         talk = Conversation(self.mock, team, CHAT, GPT, words(LONG))
-        statuses = [talk.turn(self.nodes[0], stream=False, maximum=100) for _ in range(3)]
-        self.assertEqual(statuses, [200, 200, 429])
+        short = {"node": self.nodes[0], "stream": False, "maximum": 100}
+        self.assertEqual(talk.turn(**short), 200)
+        talk.turn_until_admitted(**short)
+        self.assertLess(self.settled(team), 1.2 * LONG * INPUT_PRICE)  # a hit would fit, and a miss does not
+        self.assertEqual(talk.turn(**short), 429)
 
     def test_an_interrupted_turn_is_charged_the_cached_tokens_of_the_last_one(self):
         for path, model in WAYS:
