@@ -355,6 +355,7 @@ class Stored(ProcessTest):
         for code in codes:
             refusal = browser.step(page, "code", code=code)
             self.assertEqual((refusal.status, heading(refusal)), (503, ASKS))
+        self.assertNotRegex(control(node, "/metrics")["text"], r'refused_total{step="second_factor"} [1-9]')
         self.assertEqual(seen_headers(browser.present(page, passkey))["x-user"], "alice")
 
         self.settings["codesNeedMajority"] = False

@@ -255,7 +255,7 @@ void CeremonyStep::note_mistake(const Error& error) {
   if (!ceremony_.is_proven) {
     note_person(context_, ceremony_.user);
     note_refused_sign_in(context_, "The second factor was refused: " + error.message());
-    refusal_counter(*node_.metrics, LoginStep::second_factor).add();
+    if (page_.status < 500) refusal_counter(*node_.metrics, LoginStep::second_factor).add();
   }
   if (context_.login_log == nullptr || ceremony_.is_proven) return;
   identity::LoginLog::Facts facts = login_facts(ceremony_.user);
