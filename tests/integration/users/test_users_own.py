@@ -250,6 +250,31 @@ class Apart(OwnTest):
         self.assertRegex(warning, "keep their own sessions and tokens.*: git$")
         self.assertEqual(self.api().call("POST", "/users/leaver/enable")["warnings"], [])
 
+    def test_a_disabled_user_gives_no_attributes_to_a_login_elsewhere(self):
+        def as_directory(config, node):
+            with_own_users(config, node)
+            config["connectors"].append(
+                {
+                    "name": "staff",
+                    "type": "local",
+                    "enabled": True,
+                    "loginPath": "/.kith/staff",
+                    "ownUsers": {"origin": ORIGIN},
+                }
+            )
+            config["apps"][0]["attrProviders"] = [{"connector": "staff", "usernameMapping": "local.sub"}]
+            config["apps"][0]["headers"].append({"name": "X-Staff", "value": "{{ staff.groups }}"})
+
+        def groups_after(verb):
+            self.api().call("POST", f"/users/alice/{verb}?connector=staff")
+            return seen_headers(browser.get("/echo")).get("x-staff", "")
+
+        self.start(customize=as_directory)
+        self.invite("alice", connector="staff", groups=["sales"])
+        browser = self.browser(self.cluster, self.cluster.nodes[0])
+        self.assertEqual(seen_headers(browser.login("/echo", "alice", PASSWORD))["x-staff"], "sales")
+        self.assertEqual([groups_after("disable"), groups_after("enable")], ["", "sales"])
+
     def test_a_link_expires(self):
         def briefly(config, node):
             with_own_users(config, node)

@@ -2,7 +2,9 @@
 
 #include "gateway/policy/user_name.h"
 #include "identity/connector.h"
+#include "identity/own_users.h"
 #include "identity/user_directory.h"
+#include "identity/users.h"
 
 namespace kith::gateway {
 namespace {
@@ -16,6 +18,14 @@ Identities& copy_identities(SessionView& session) {
   const auto copy = std::make_shared<Copy>(Copy{*session.holds, session.holds});
   session.holds = std::shared_ptr<const SessionBody>(copy, &copy->body);
   return copy->body.identities;
+}
+
+// An outside directory has its own way to say so. A disable counts at once, whatever has been cached.
+bool is_disabled_own_user(const state::Stores& stores, const identity::Identity& user) {
+  if (!identity::is_own_user(user)) return false;
+  const identity::Refusal refusal =
+      identity::decide_user(identity::users_of(&stores), user, {identity::Credential::bearer_token}).refusal;
+  return refusal == identity::Refusal::disabled || refusal == identity::Refusal::unknown;
 }
 
 }  // namespace
@@ -34,8 +44,10 @@ runtime::Task<Result<void>> AttributeLoader::load(const std::vector<AttrProvider
     std::optional<std::string> username = render_user_name(provider.username, Claims(identities));
     if (!username || username->size() > kMaxUsernameBytes) continue;
     std::string name = std::move(*username);
-    KITH_CO_TRY(auto claims, co_await find(provider, std::move(name)));
-    if (claims) identities.front().attributes.push_back({provider.connector, std::move(claims)});
+    KITH_CO_TRY(const auto user, co_await find(provider, std::move(name)));
+    if (!user || is_disabled_own_user(services_.stores, *user)) continue;
+    identities.front().attributes.push_back(
+        {provider.connector, std::shared_ptr<const identity::ClaimMap>(user, &user->claims)});
   }
   co_return Result<void>();
 }
@@ -80,8 +92,8 @@ runtime::Task<AttributeLoader::Found> AttributeLoader::query(const AttrProviderC
     co_return Error(Code::unavailable, "the attribute provider '" + provider.connector + "' failed",
                     Side::upstream);
   }
-  if (!user->has_value()) co_return std::shared_ptr<const identity::ClaimMap>();
-  co_return std::make_shared<const identity::ClaimMap>(std::move((*user)->claims));
+  if (!user->has_value()) co_return std::shared_ptr<const identity::Identity>();
+  co_return std::make_shared<const identity::Identity>(std::move(**user));
 }
 
 }  // namespace kith::gateway

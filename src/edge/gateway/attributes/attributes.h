@@ -21,8 +21,8 @@ class AttributeLoader {
   AttributeLoader(const Services& services, Log log) : services_(services), log_(std::move(log)) {}
 
   // Asks the providers in order, so that a mapping may use what an earlier one added. A user whom a directory
-  // does not know gets nothing from it. Fails, and logs why, when a directory cannot be asked. The arguments
-  // outlive the call.
+  // does not know gets nothing from it, and neither does one of Kith's own users who is disabled. Fails, and
+  // logs why, when a directory cannot be asked. The arguments outlive the call.
   runtime::Task<Result<void>> load(const std::vector<AttrProviderConfig>& providers, SessionView& session);
   runtime::Task<Result<void>> load(const std::vector<AttrProviderConfig>& providers, Identities& identities);
 
@@ -30,7 +30,7 @@ class AttributeLoader {
   static constexpr size_t kMaxCached = 10'000;  // users; a few megabytes
   static constexpr size_t kMaxUsernameBytes = 256;
 
-  using Found = Result<std::shared_ptr<const identity::ClaimMap>>;  // null: there is no such user
+  using Found = Result<std::shared_ptr<const identity::Identity>>;  // null: there is no such user
   struct Lookup {
     MonoTime started;
     std::optional<Found> found;  // nullopt while it is in flight
