@@ -5,6 +5,7 @@ import concurrent.futures
 from agent_scene import AgentTest
 from harness import mcp, oidc
 from harness.admin import quoted
+from harness.levels import newest_level
 from harness.mcp_server import META, McpServer
 from harness.process import wait_until
 from harness.settle import settle
@@ -178,3 +179,18 @@ class Pins(AgentTest):
         self.assertIn("Something else.", self.agent.send("tools/list").text)
         self.nodes[0].wait_log("mcp tool", "changed", "free")
         self.assertEqual([one for one in self.api.get("/mcp-tools") if one["app"] == "free"], [])
+
+
+class WithADeadServer(AgentTest):
+    layout = "node"
+
+    @classmethod
+    def configure(cls, config):
+        config |= {"compatibility": newest_level(), "storage": {"sqlite": {"path": str(cls.run_.path("kith.db"))}}}
+        config["apps"].append(mcp.proxy_app("dead", f"http://127.0.0.1:{cls.run_.ports.next()}/mcp", pinTools=True))
+
+    def test_the_history_blames_the_server_and_no_review(self):
+        self.key_agent().send("tools/call", name="dead_echo").all()
+        settle(*self.nodes, held=None)
+        [entry] = self.api.get("/history?kind=tool_call")["entries"]
+        self.assertIn("The server has not listed its tools", entry["cause"])

@@ -275,6 +275,7 @@ void take_own_arguments(const App& app, Target& target, std::string& kept) {
 Task<bool> check_pinned(Call& call, Reply& reply, const App& app, const Target& tool) {
   const Result<bool> is_approved = co_await is_approved_tool(call, app, tool.name);
   if (is_approved && *is_approved) co_return true;
+  if (!is_approved) call.cause = "The server has not listed its tools, so this one could not be checked";
   note_refusal(call, app, tool, "deny", "not pinned");
   if (!is_approved) {
     co_await relay_failure(call, reply, app, is_approved.error());
