@@ -46,6 +46,11 @@ class Explained(HistoryTest):
         self.assertAlmostEqual(sum(line["cost"] for line in lines.values()), entry["cost"])
         self.assertFalse(self.admin.get(f"/audit/log/{entry['id']}")["response_body"])
 
+    def test_a_discounted_call_has_its_counts(self):
+        entry = self.entry_of(self.chat(self.provider(self.east, price_factor=0.5) + "/gpt-5"))
+        counts = [line["count"] for line in entry["cost_lines"]]
+        self.assertEqual(counts, [entry["input_tokens"], entry["output_tokens"]])
+
     def test_a_refused_provider_key_is_named_as_that(self):
         name = self.provider(self.east)
         for stream in (False, True):

@@ -58,8 +58,9 @@ json::array cost_lines(Biller& biller, const ProviderModel& model, const Usage& 
   if (rates) add("request", 1, rates->per_request);
   if (std::abs(rest) <= 1e-9 * std::max(1.0, cost.total())) return lines;
   lines.clear();
-  add("input", std::nullopt, cost.input);
-  add("output", std::nullopt, cost.output);
+  const auto if_any = [](uint64_t count) { return count > 0 ? std::optional(count) : std::nullopt; };
+  add("input", if_any(usage.input_tokens), cost.input);
+  add("output", if_any(usage.output_tokens), cost.output);
   return lines;
 }
 
