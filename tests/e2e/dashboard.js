@@ -124,6 +124,8 @@ async function rows(dashboard) {
     await dashboard.page.getByRole("dialog").locator(".primary").click();
     await dashboard.row(shown).first().waitFor();
   }
+  await dashboard.open("Guardrails");
+  await dashboard.row("pii", "Everybody").waitFor();
   await dashboard.open("Models");
   await dashboard.button("Correct: east/m").click();
   await dashboard.fill({ Output: "2.25" });

@@ -113,7 +113,10 @@ export const BUDGET: Kind<"/budgets", Budget> = {
   initial: () => ({ thresholds: [80, 100] }),
   main: () => ["amount", "thresholds", "description"],
   fields: {
-    thresholds: { label: "Alerts at %" },
+    thresholds: {
+      label: "Alerts at %",
+      description: "Each is logged once in a period, and posted to llm.budgetWebhook.url if that is set.",
+    },
     models: { placeholder: "All", description: "* stands for any text.", choices: MODELS },
     providers: { placeholder: "All", description: "* stands for any text.", choices: PROVIDERS },
     fallback_model: { description: "It serves once this budget is spent.", choices: MODELS },

@@ -1,5 +1,5 @@
 // The gateway's kinds of rows whose page lists the rows.
-import type { Combo } from "../api/types";
+import type { Combo, Guardrail } from "../api/types";
 import { kindOf } from "../rows/kinds";
 import { Badge, When } from "../ui/basics";
 import { label, text } from "../ui/format";
@@ -24,6 +24,11 @@ const enabled: Column<{ enabled: boolean }> = {
 function comboStatus(row: Combo) {
   const problems = [...row.errors, ...row.warnings];
   return problems.length ? <Badge tone={row.valid ? "warn" : "bad"}>{text(problems)}</Badge> : enabled.cell(row);
+}
+
+function guarded({ user_path }: Guardrail) {
+  if (!user_path) return <span className="muted">Only where it is listed</span>;
+  return user_path === "/" ? "Everybody" : user_path;
 }
 
 const NAME = idOf("name", "It cannot be changed later.");
@@ -112,9 +117,10 @@ export const KINDS = [
     path: "/guardrails",
     title: "Guardrails",
     noun: "guardrail",
-    about: "Checks and rewrites that workflows refer to.",
+    about: "Checks and rewrites of prompts and responses.",
     schema: "Guardrail",
-    main: () => ["type", "direction", "on_error", "config"],
+    initial: () => ({ user_path: "/" }),
+    main: () => ["type", "user_path", "direction", "on_error", "config"],
     fields: {
       type: {
         options: {
@@ -129,14 +135,19 @@ export const KINDS = [
         },
       },
       on_error: { label: "When it cannot run", options: { block: "Refuse the call", allow: "Let the call pass" } },
-      user_path: { choices: USER_PATHS },
+      user_path: {
+        label: "Applies to",
+        placeholder: "Only where it is listed",
+        description: "A team or path, or / for everybody. Aliases, workflows and MCP servers can also list it.",
+        choices: USER_PATHS,
+      },
       config: { label: "Settings" },
       "config.model": { choices: BARE_MODELS },
       "config.provider": { choices: PROVIDERS },
     },
     configByType: true,
     id: NAME,
-    columns: [field("type"), field("direction"), field("user_path"), field("description")],
+    columns: [field("type"), field("direction"), { name: "Applies to", cell: guarded }, field("description")],
   }),
   kindOf({
     path: "/workflows",
