@@ -11,18 +11,12 @@ import { Modal } from "../ui/dialogs";
 import { count, label, NONE, some, text } from "../ui/format";
 import { Link, navigate, useQuery } from "../ui/router";
 import { type Column, PagedTable } from "../ui/Table";
-import { groupPage, useGroups } from "./Groups";
+import { groupPage, isAbout, useApplications, useGroups } from "./Groups";
 
 type GroupName = Pick<UserGroup, "name" | "connector">;
 
-/** Undefined for a viewer, who is not told whom an application admits. */
-function useApplications(): Application[] | undefined {
-  return usePoll(useMay()("GET /access") ? "/configuration/apps" : null, 30_000).data?.apps;
-}
-
-const isAbout = (app: Application, { connector }: GroupName) => !app.connectors || app.connectors.includes(connector);
 const namesGroup = (app: Application, group: GroupName) =>
-  isAbout(app, group) && !!app.allow?.groups?.includes(group.name);
+  isAbout(app, group.connector) && !!app.allow?.groups?.includes(group.name);
 
 function Opens({ group, role }: { group: GroupName; role?: string }) {
   const apps = useApplications();
@@ -38,7 +32,8 @@ function Opens({ group, role }: { group: GroupName; role?: string }) {
       return what ? [{ name: user_path, to: "/teams", what: `A team that it ${what}` }] : [];
     }),
   ];
-  const open = apps?.filter((app) => isAbout(app, group) && app.allow?.everyone).map(({ name }) => name) ?? [];
+  const open =
+    apps?.filter((app) => isAbout(app, group.connector) && app.allow?.everyone).map(({ name }) => name) ?? [];
   return (
     <Card title="What it opens">
       <PagedTable

@@ -1,7 +1,9 @@
 // The groups that users have, as a list to tick. A group comes to exist when somebody is put into it.
 import { type KeyboardEvent, useState } from "react";
+import { useMay } from "../api/access";
 import { usePoll } from "../api/hooks";
 import { withQuery } from "../api/paths";
+import type { Application } from "../api/types";
 import { peopleOf } from "../people/words";
 import { Badge, Notice } from "../ui/basics";
 import { count } from "../ui/format";
@@ -12,6 +14,13 @@ export const groupPage = (name: string, connector: string) => withQuery("/groups
 
 /** Each request walks through all users. */
 export const useGroups = () => usePoll("/user-groups", 120_000);
+
+/** Undefined for a viewer, who is not told whom an application admits. */
+export function useApplications(): Application[] | undefined {
+  return usePoll(useMay()("GET /access") ? "/configuration/apps" : null, 30_000).data?.apps;
+}
+
+export const isAbout = (app: Application, connector: string) => !app.connectors || app.connectors.includes(connector);
 
 interface GroupPickerProps {
   legend: string;
@@ -28,7 +37,11 @@ export function GroupPicker({ legend, connector, chosen, onChange }: GroupPicker
   const [pinned, setPinned] = useState(chosen);
   const wanted = typed.trim();
   const known = new Map(data?.groups.filter((group) => group.connector === connector).map((one) => [one.name, one]));
-  const matches = [...known.keys()].filter((name) => name.toLowerCase().includes(wanted.toLowerCase()));
+  // A new team may get its applications before it has members.
+  const named = useApplications()?.flatMap((app) => (isAbout(app, connector) && app.allow?.groups) || []) ?? [];
+  const matches = [...new Set([...known.keys(), ...named])].filter((name) =>
+    name.toLowerCase().includes(wanted.toLowerCase()),
+  );
   const offered = [...new Set([...pinned, ...matches.slice(0, MAX_OFFERED)])].sort((a, b) => a.localeCompare(b));
   const tick = (name: string, isTicked: boolean) => {
     setPinned([...pinned, name]);
@@ -59,7 +72,9 @@ export function GroupPicker({ legend, connector, chosen, onChange }: GroupPicker
               {name}
             </label>
             {known.get(name)?.role && <Badge tone="accent">Role</Badge>}
-            <small>{known.has(name) ? peopleOf(known.get(name)!.members) : data && "new"}</small>
+            <small>
+              {known.has(name) || named.includes(name) ? peopleOf(known.get(name)?.members ?? 0) : data && "new"}
+            </small>
           </div>
         ))}
       </div>
