@@ -32,7 +32,7 @@ constexpr std::array<std::string_view, 7> kFactorKinds = {
 
 constexpr metrics::WarningKind kPasskeysStranded{
     "passkeys_stranded", metrics::Severity::warning,
-    "Set secondFactor.origin back, or have these users replace their passkeys."};
+    "Set secondFactor.origin to the former login URL, or have these users replace their passkeys."};
 constexpr metrics::WarningKind kFactorsBypassed{
     "factors_bypassed", metrics::Severity::critical,
     "Upgrade these nodes, and keep them out of the load balancer until then."};
@@ -395,20 +395,25 @@ void FactorRows::add_warnings(metrics::Warnings& out) const {
     for (const std::string& name : older) message.append(" ").append(name);
     out.push_back({kFactorsBypassed, std::move(message)});
   }
-  if (!stranded_) {
-    stranded_ = store_.table().all(kFactors);
-    std::erase_if(*stranded_, [this](const rows::RowPtr& row) {
-      if (!row->body.starts_with(R"({"kind":"passkey")")) return true;
-      const json::object fields = state::fields_of(*row);
-      const auto* connector = identity::find_settings(connectors_, find_string(fields, "connector"));
-      return connector == nullptr || identity::relying_party_of(connector->second_factor->origin) ==
-                                         find_string(fields, "relying_party");
-    });
-  }
+  if (!stranded_) stranded_ = stranded_passkeys(store_.table(), connectors_);
   std::erase_if(*stranded_, [this](const rows::RowPtr& row) { return live(kFactors, row->id) != row; });
   if (stranded_->empty()) return;
   out.push_back({kPasskeysStranded, "Passkeys that belong to another login host, and no longer work: " +
                                         std::to_string(stranded_->size())});
+}
+
+std::vector<rows::RowPtr> stranded_passkeys(const rows::Table& table,
+                                            const std::vector<identity::ConnectorConfig>& connectors) {
+  std::vector<rows::RowPtr> stranded = table.all(kFactors);
+  std::erase_if(stranded, [&connectors](const rows::RowPtr& row) {
+    if (!row->body.starts_with(R"({"kind":"passkey")")) return true;
+    const json::object fields = state::fields_of(*row);
+    const auto* connector = identity::find_settings(connectors, find_string(fields, "connector"));
+    return connector == nullptr || !connector->second_factor ||
+           identity::relying_party_of(connector->second_factor->origin) ==
+               find_string(fields, "relying_party");
+  });
+  return stranded;
 }
 
 json::array describe_factors(const identity::Factors& factors) {

@@ -73,6 +73,10 @@ class FactorRows final : public identity::FactorStore {
   mutable std::optional<std::vector<rows::RowPtr>> stranded_;
 };
 
+// Returns the passkeys that were registered for another login host than their connector has. From any thread.
+std::vector<rows::RowPtr> stranded_passkeys(const rows::Table& table,
+                                            const std::vector<identity::ConnectorConfig>& connectors);
+
 // Lists a user's second factors for administrators and for the user. The list contains no secret.
 json::array describe_factors(const identity::Factors& factors);
 

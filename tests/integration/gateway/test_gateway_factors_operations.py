@@ -334,8 +334,12 @@ class Stored(ProcessTest):
             [browser.step(page, "code", code=codes[0]).status, browser.present(page, passkey).status], [403, 200]
         )
 
-        node.kill()
+        self.assertNotIn("passkey", self.command(node, "reload", "--dry-run"))
         del self.settings["origin"]
+        node.write_config()
+        preview = self.command(node, "reload", "--dry-run")
+        self.assertRegex(preview, f"ATTENTION: 1 passkey stops working .* keep {LOGIN_HOST}, ")
+        node.kill()
         node.start()
         self.assertIn("passkeys_stranded", json.dumps(Api(node.http_port).get("/status")))
         browser, page = self.begin(node)

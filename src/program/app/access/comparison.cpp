@@ -6,6 +6,9 @@
 #include "base/pattern.h"
 #include "gateway/acting/config.h"
 #include "gateway/config.h"
+#include "identity/factors/settings.h"
+#include "state/rows.h"
+#include "users/factor_rows.h"
 #include "users/own/own_directory.h"
 #include "users/own/own_service.h"
 
@@ -396,6 +399,26 @@ Result<review::Names> last_administrators(const PeopleSources& sources, const Ac
   return names;
 }
 
+void alert_to_stranded_passkeys(const PeopleSources& sources, const ProposedAccess& proposed,
+                                json::object& access) {
+  const std::vector<identity::ConnectorConfig>& connectors = proposed.before.routes->config.connectors;
+  std::map<std::string, size_t> counts;  // by the origin at which they work now
+  for (const rows::RowPtr& row :
+       users::stranded_passkeys(sources.rows, proposed.after.routes->config.connectors)) {
+    const json::object fields = state::fields_of(*row);
+    const auto* connector = identity::find_settings(connectors, find_string(fields, "connector"));
+    if (connector != nullptr && connector->second_factor &&
+        identity::relying_party_of(connector->second_factor->origin) == find_string(fields, "relying_party"))
+      ++counts[connector->second_factor->origin];
+  }
+  for (const auto& [origin, count] : counts) {
+    const std::string text = std::to_string(count) + (count == 1 ? " passkey stops" : " passkeys stop") +
+                             " working at the new host. To avoid that, keep " + origin +
+                             ", and name it as the connector's secondFactor.origin";
+    access["alerts"].as_array().push_back(json::object{{"code", "strands_passkeys"}, {"text", text}});
+  }
+}
+
 }  // namespace
 
 Result<void> alert_to_last_administrators(const PeopleSources& sources, const AccessRules& rules,
@@ -459,7 +482,9 @@ Result<json::object> compare_access(const PeopleSources& sources, const Proposed
     comparison.compare(was_there ? *former++ : nobody, person, person);
   }
   for (; former != before.end(); ++former) comparison.compare(*former, nobody, *former);
-  return comparison.describe();
+  json::object described = comparison.describe();
+  alert_to_stranded_passkeys(sources, proposed, described);
+  return described;
 }
 
 }  // namespace kith::app
