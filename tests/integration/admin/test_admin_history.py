@@ -257,6 +257,32 @@ class OnOneNode(HistoryScene):
         self.assertIn("did you mean strict?", self.api().send("GET", "/explain?client=strikt&user=bob").body.decode())
 
 
+class InAnAccessReview(HistoryScene):
+    layout = "node"
+
+    def test_it_says_who_has_not_used_an_application_or_a_client(self):
+        self.assertEqual(recheck.Person(self, "ann").statuses(), {200})
+        times = {(one["kind"], one["app"]): one["timestamp"] for one in self.entries(user="ann")}
+        oldest = self.entries(limit=500)[-1]["timestamp"]
+        rows = {(one["user"], one["name"]): one for one in self.api().get("/access?last_use=true")["rows"]}
+
+        def use_of(user, name):
+            return rows[user, name].get("last_used"), rows[user, name].get("unused_since")
+
+        for name in ("app", "web"):
+            self.assertEqual(use_of("ann", name), (times["access", name], None))
+            self.assertEqual(use_of("bob", name), (None, oldest))
+        self.assertEqual((use_of("ann", "vault"), use_of("ann", "llm")), ((None, oldest), (None, None)))
+        printed = self.provider.command("access", "--last-use", "--user", "ann")
+        self.assertRegex(printed, rf"vault +\S+ +allow +none since {oldest[:10]}")
+        [row] = csv.DictReader(
+            io.StringIO(self.provider.command("access", "--last-use", "--user", "ann", "--name", "web", "-o", "csv"))
+        )
+        self.assertEqual((row["last_used"], row["unused_since"]), (times["access", "web"], ""))
+        self.assertTrue(self.provider.command("access", "-o", "csv").splitlines()[0].endswith(",access,note"))
+        self.assertEqual(self.api().send("GET", "/access?last_use=yes").status, 400)
+
+
 class WithScriptsAndKeys(HistoryScene):
     layout = "node"
 

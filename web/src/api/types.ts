@@ -283,7 +283,7 @@ export interface components {
       missing_nodes: string[];
     };
     AccessAlert: {
-      code: "locks_out_author" | "opens_to_anonymous" | "last_administrator";
+      code: "locks_out_author" | "opens_to_anonymous" | "last_administrator" | "strands_passkeys";
       text: string;
     };
     AccessChange: {
@@ -363,6 +363,8 @@ export interface components {
       access: "allow" | "unknown";
       note: string;
       until?: string;
+      last_used?: string;
+      unused_since?: string;
     };
     AcknowledgedIncidents: {
       acknowledged: number;

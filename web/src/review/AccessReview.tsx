@@ -3,8 +3,9 @@ import { useState } from "react";
 import { useCaller } from "../api/access";
 import { usePoll } from "../api/hooks";
 import { withQuery } from "../api/paths";
-import { Badge, Card, Notice, PageHead } from "../ui/basics";
+import { Badge, Card, Notice, PageHead, When } from "../ui/basics";
 import { ExportButton } from "../ui/download";
+import { NONE } from "../ui/format";
 import { Link, useQuery } from "../ui/router";
 import { type Column, CursorPager, Table } from "../ui/Table";
 import { type Filter, Filters } from "./Filters";
@@ -30,9 +31,17 @@ function Person({ line: { who, user, subject, connector, email } }: { line: Line
 
 const COLUMNS: Column<Line>[] = [{ name: "Person", cell: (line) => <Person line={line} /> }, ...ACCESS_COLUMNS];
 
+const LAST_USE: Column<Line> = {
+  name: "Last use",
+  cell: ({ last_used, unused_since }) => {
+    if (last_used) return <When time={last_used} />;
+    return unused_since ? <Badge>None since {new Date(unused_since).toLocaleDateString()}</Badge> : NONE;
+  },
+};
+
 function Answer({ filter }: { filter: Filter }) {
   const [cursors, setCursors] = useState<string[]>([]);
-  const path = withQuery("/access", { ...filter, limit: CELLS_OF_PAGE, after: cursors.at(-1) ?? "" });
+  const path = withQuery("/access", { ...filter, last_use: true, limit: CELLS_OF_PAGE, after: cursors.at(-1) ?? "" });
   const { data, error } = usePoll(path, INTERVAL_MS, loadAccess);
   const none = filter.user ? "This person has no access." : "Nobody has access.";
   return (
@@ -41,7 +50,7 @@ function Answer({ filter }: { filter: Filter }) {
       {(data || !error) && (
         <Table
           name="Access"
-          columns={COLUMNS}
+          columns={data?.rows.some((row) => row.last_used ?? row.unused_since) ? [...COLUMNS, LAST_USE] : COLUMNS}
           rows={data && linesOf(data.rows)}
           rowKey={(line) => line.key}
           empty={cursors.length > 0 ? "Nobody else has access." : none}
@@ -63,7 +72,7 @@ export function AccessReview() {
   return (
     <>
       <PageHead title="Access review" about={`Who can use what, among ${people}. What is denied is not listed.`}>
-        <ExportButton path={withQuery("/access/export", filter)} file="access.csv" />
+        <ExportButton path={withQuery("/access/export", { ...filter, last_use: true })} file="access.csv" />
       </PageHead>
       <Card>
         <Filters filter={filter} />

@@ -917,6 +917,7 @@ paths:
         - $ref: "#/components/parameters/AccessKind"
         - $ref: "#/components/parameters/AccessName"
         - $ref: "#/components/parameters/AccessPart"
+        - $ref: "#/components/parameters/AccessLastUse"
         - {name: limit, in: query, description: A page ends after a whole person., schema: {type: integer, minimum: 1, maximum: 10000, default: 1000}}
         - {name: after, in: query, description: The last page's `next`., schema: {type: string}}
       responses:
@@ -936,6 +937,7 @@ paths:
         - $ref: "#/components/parameters/AccessKind"
         - $ref: "#/components/parameters/AccessName"
         - $ref: "#/components/parameters/AccessPart"
+        - $ref: "#/components/parameters/AccessLastUse"
         - {name: format, in: query, schema: {type: string, enum: [csv, jsonl]}}
       responses:
         "200":
@@ -1157,6 +1159,7 @@ components:
     AccessKind: {name: kind, in: query, schema: {type: string, enum: [app, client, model, tool, role]}}
     AccessName: {name: name, in: query, schema: {type: string}}
     AccessPart: {name: part, in: query, description: "Any path, model or tool of `name`.", schema: {type: string}}
+    AccessLastUse: {name: last_use, in: query, description: "Adds `last_used` and `unused_since` to people's apps and clients, from the history. A team's lead gets neither.", schema: {type: boolean}}
     Id:
       name: id
       in: path
@@ -1233,6 +1236,8 @@ components:
         access: {type: string, enum: [allow, unknown]}
         note: {type: string}
         until: {type: string, format: date-time, description: "When the access ends by itself. The note says so too."}
+        last_used: {type: string, format: date-time, description: "A session counts at its first use, and a client at a sign-in."}
+        unused_since: {type: string, format: date-time, description: "In place of `last_used`, the time of the history's oldest entry."}
     AccessKind: {type: string, enum: [app, client, model, tool, role]}
     AccessResources:
       type: object
@@ -1260,7 +1265,7 @@ components:
       type: object
       required: [code, text]
       properties:
-        code: {type: string, enum: [locks_out_author, opens_to_anonymous, last_administrator]}
+        code: {type: string, enum: [locks_out_author, opens_to_anonymous, last_administrator, strands_passkeys]}
         text: {type: string}
     AccessChange:
       type: object

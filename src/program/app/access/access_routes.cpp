@@ -9,6 +9,7 @@
 #include "app/access/comparison.h"
 #include "app/access/people_preview.h"
 #include "app/access/table.h"
+#include "app/access/use_columns.h"
 #include "app/configuration/changes.h"
 #include "app/explain/explain_resource.h"
 #include "base/in_words.h"
@@ -68,22 +69,32 @@ admin::FieldCheck read_access_question(const admin::ControlRequest& request, Acc
   return std::nullopt;
 }
 
-void append_json_row(std::string& out, const AccessRow& row) {
+// Null unless the caller has asked for them, since scripts may count the columns.
+using AskedUses = std::shared_ptr<const UseColumns>;
+
+void append_json_row(std::string& out, const AskedUses& uses, const AccessRow& row) {
   json::object shown(row.size());
   for (size_t i = 0; i < kAccessFields.size(); ++i) shown[kAccessFields[i]] = row[i];
   if (!row.back().empty()) shown["until"] = row.back();
+  if (uses) {
+    const auto times = uses->of(row);
+    for (size_t i = 0; i < times.size(); ++i)
+      if (!times.at(i).empty()) shown[kUseFields.at(i)] = times.at(i);
+  }
   out.append(json::serialize(shown)).push_back('\n');
 }
 
-void append_csv_row(std::string& out, const AccessRow& row) {
+void append_csv_row(std::string& out, const AskedUses& uses, const AccessRow& row) {
   for (const std::string_view text : std::span(row).first(kAccessFields.size())) {
     admin::append_csv_text(out, text);
     out += ',';
   }
+  if (uses)
+    for (const std::string& time : uses->of(row)) out.append(time).push_back(',');
   out.replace(out.size() - 1, 1, "\r\n");
 }
 
-admin::ControlReply page_of_table(AccessTable& table, int64_t limit) {
+admin::ControlReply page_of_table(AccessTable& table, const AskedUses& uses, int64_t limit) {
   admin::ControlReply reply;
   reply.text = R"({"rows":[)";
   int64_t count = 0;
@@ -91,7 +102,7 @@ admin::ControlReply page_of_table(AccessTable& table, int64_t limit) {
   while (!table.is_done() && count < limit) {
     last = table.read_person([&](const AccessRow& row) {
       if (count++ > 0) reply.text += ',';
-      append_json_row(reply.text, row);
+      append_json_row(reply.text, uses, row);
     });
   }
   reply.text += R"(],"next":)" + (table.is_done() ? "null" : '"' + hex(as_bytes(last)) + '"') + "}";
@@ -101,12 +112,13 @@ admin::ControlReply page_of_table(AccessTable& table, int64_t limit) {
 // Streams the table as CSV or JSON. The last piece frees the table, so that this work is done in the pool
 // too.
 admin::ControlReply export_of_table(const AccessParts& parts, std::unique_ptr<AccessTable> whole,
-                                    bool is_csv) {
-  const auto next_piece = [rest = std::make_shared<std::unique_ptr<AccessTable>>(std::move(whole)), is_csv] {
+                                    const AskedUses& uses, bool is_csv) {
+  const auto next_piece = [rest = std::make_shared<std::unique_ptr<AccessTable>>(std::move(whole)), uses,
+                           is_csv] {
     std::unique_ptr<AccessTable>& table = *rest;
     std::string text;
     while (table && !table->is_done() && text.size() < kAccessPieceBytes)
-      table->read_person(std::bind_front(is_csv ? append_csv_row : append_json_row, std::ref(text)));
+      table->read_person(std::bind_front(is_csv ? append_csv_row : append_json_row, std::ref(text), uses));
     if (table && table->is_done()) table.reset();
     return text;
   };
@@ -116,13 +128,15 @@ admin::ControlReply export_of_table(const AccessParts& parts, std::unique_ptr<Ac
   };
   if (!is_csv) return reply;
   reply.type = "text/csv; charset=utf-8";
-  reply.text = joined({kAccessFields.begin(), kAccessFields.end()}, ",") + "\r\n";
+  reply.text = joined({kAccessFields.begin(), kAccessFields.end()}, ",");
+  if (uses) reply.text.append(",").append(joined({kUseFields.begin(), kUseFields.end()}, ","));
+  reply.text += "\r\n";
   reply.headers.emplace_back("Content-Disposition", "attachment; filename=\"access.csv\"");
   return reply;
 }
 
-runtime::Task<admin::ControlReply> read_access(const AccessParts& parts, bool is_export,
-                                               const admin::ControlRequest& request) {
+runtime::Task<admin::ControlReply> read_access(AccessParts parts, bool is_export,
+                                               admin::ControlRequest request) {
   AccessQuestion question;
   int64_t limit = kUsualAccessRows;
   const bool is_csv = request.get("format").empty() || request.get("format") == "csv";
@@ -130,14 +144,27 @@ runtime::Task<admin::ControlReply> read_access(const AccessParts& parts, bool is
   if (!error) error = admin::read_count(request, "limit", 1, kMaxAccessRows, limit);
   if (!is_csv && request.get("format") != "jsonl")
     error = admin::FieldError{"format", "expected csv or jsonl"};
-  if (error) return admin::reply_now(error->reply());
-  return with_people<admin::ControlReply>(
+  const std::string_view last_use = request.get("last_use");
+  if (!last_use.empty() && last_use != "true" && last_use != "false")
+    error = admin::FieldError{"last_use", "expected true or false"};
+  if (error) co_return error->reply();
+  AskedUses uses;
+  if (last_use == "true") {
+    // A team's lead is not told when its members open applications.
+    auto reading = UseColumns::read(question.team.empty() ? parts.plane : nullptr);
+    Result<UseColumns> read = co_await std::move(reading);
+    if (!read) co_return admin::failure_of(read.error());
+    uses = std::make_shared<const UseColumns>(*std::move(read));
+  }
+  auto answering = with_people<admin::ControlReply>(
       parts, [=, rules = running_rules(parts)](const PeopleSources& sources) {
         if (!rules) return admin::failure_of(rules.error());
         Result<std::unique_ptr<AccessTable>> table = AccessTable::open(sources, *rules, question);
         if (!table) return admin::failure_of(table.error());
-        return is_export ? export_of_table(parts, std::move(*table), is_csv) : page_of_table(**table, limit);
+        return is_export ? export_of_table(parts, std::move(*table), uses, is_csv)
+                         : page_of_table(**table, uses, limit);
       });
+  co_return co_await std::move(answering);
 }
 
 // Lists the resources. A team's lead sees only those that some member may use.

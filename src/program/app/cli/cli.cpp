@@ -554,6 +554,8 @@ void declare_access(CLI::App& app, const Declare& command, NodeOptions& options,
       ->check(CLI::IsMember({"app", "client", "model", "tool", "role"}));
   CLI::Option* name = access->add_option("--name", options.access["name"], "Select an app, a role, or llm");
   access->add_option("--part", options.access["part"], "Ask about any path, model or tool of it")->needs(name);
+  access->add_flag_callback("--last-use", [&options] { options.access["last_use"] = "true"; },
+                            "Add when each person has last opened each app and client");
   add_format(*access, options.format, {"text", "json", "csv"});
   add_socket_option(*access, options);
 }

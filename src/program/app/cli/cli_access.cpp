@@ -9,15 +9,23 @@
 namespace kith::app {
 namespace {
 
-std::vector<std::string> access_cells(const json::object& row) {
+std::string last_use_cell(const json::object& row) {
+  constexpr size_t kDateBytes = 10;
+  if (!row.contains("unused_since")) return cell(row, "last_used").substr(0, kDateBytes);
+  return "none since " + cell(row, "unused_since").substr(0, kDateBytes);
+}
+
+std::vector<std::string> access_cells(const json::object& row, bool with_last_use) {
   const std::string who = cell(row, "who");
-  return {who == "user" ? cell(row, "user") : "(" + who + ")",
-          cell(row, "connector"),
-          cell(row, "kind"),
-          cell(row, "name"),
-          cell(row, "part"),
-          cell(row, "access"),
-          readable(find_string(row, "note"), 200)};
+  std::vector<std::string> cells{who == "user" ? cell(row, "user") : "(" + who + ")",
+                                 cell(row, "connector"),
+                                 cell(row, "kind"),
+                                 cell(row, "name"),
+                                 cell(row, "part"),
+                                 cell(row, "access"),
+                                 readable(find_string(row, "note"), 200)};
+  if (with_last_use) cells.insert(cells.end() - 1, last_use_cell(row));
+  return cells;
 }
 
 }  // namespace
@@ -54,7 +62,10 @@ int NodeCommands::review_access() {
   const std::string& format = options_.format;
   std::string path = std::string("/v1/access/export?format=") + (format == "csv" ? "csv" : "jsonl");
   for (const auto& [name, value] : options_.access) path += "&" + name + "=" + http::encode_component(value);
-  Table table({"USER", "CONNECTOR", "KIND", "NAME", "PART", "ACCESS", "NOTE"});
+  const bool with_last_use = options_.access.contains("last_use");
+  std::vector<std::string> head{"USER", "CONNECTOR", "KIND", "NAME", "PART", "ACCESS", "NOTE"};
+  if (with_last_use) head.insert(head.end() - 1, "LAST USE");
+  Table table(std::move(head));
   size_t count = 0;
   Result<ControlAnswer> answer = shell_.listen_to_node(*at, path, [&](std::string_view line) {
     if (format == "csv") {
@@ -62,7 +73,7 @@ int NodeCommands::review_access() {
     } else if (format == "json") {
       shell_.out << (count++ == 0 ? "{\"rows\":[\n" : ",\n") << line;
     } else if (const Result<json::value> row = parse_json(line); row && row->is_object()) {
-      table.add(access_cells(row->get_object()));
+      table.add(access_cells(row->get_object(), with_last_use));
     }
     return shell_.out.good();
   });
