@@ -92,8 +92,10 @@ class KeptFolder:
 
     def test_nothing_else_needs_attention(self):
         status = json.loads(self.node.ask("status", "-o", "json"))
-        self.assertEqual((status["status"], len(status["warnings"])), ("up", len(self.warnings)), status["warnings"])
-        for said, beginning in zip(status["warnings"], self.warnings):
+        # Another test of this class may have called that model.
+        warnings = [one for one in status["warnings"] if not one.endswith("sealed/m, for lack of a price")]
+        self.assertEqual((status["status"], len(warnings)), ("up", len(self.warnings)), warnings)
+        for said, beginning in zip(warnings, self.warnings):
             self.assertTrue(said.startswith(beginning), said)
 
     def test_the_replaced_roots_sign_and_unseal(self):

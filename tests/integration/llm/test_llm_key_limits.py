@@ -178,6 +178,7 @@ class ListedModels(GatewayTest):
     def test_the_list_passes_on_what_a_provider_states_and_a_row_overrides_it(self):
         first = self.west.models["chat"][0]
         self.west.model_fields[first] = {"max_model_len": 32768, "capabilities": {"vision": True}}
+        self.addCleanup(self.west.model_fields.clear)
         model = f"{self.provider(self.west)}/{first}"
 
         def entry():

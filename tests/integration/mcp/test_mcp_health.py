@@ -50,10 +50,32 @@ class HealthTest(GatewayTest):
         return "".join(one for one in warnings if one.startswith(f"app {name}: ") and "unhealthy" in one)
 
 
+class WithoutAgents(HealthTest):
+    @classmethod
+    def prepare(cls):
+        cls.steady, cls.personal = cls.server(), cls.server()
+
+    @classmethod
+    def apps(cls):
+        header = {"type": "unprotected", "headers": [{"name": "X-User", "value": "{{ token.sub }}"}]}
+        return [mcp.proxy_app("personal", cls.personal.url, outbound=header), mcp.proxy_app("steady", cls.steady.url)]
+
+    def test_a_server_is_tried_for_the_status_and_not_at_all_if_it_needs_a_user(self):
+        steady = self.await_health("steady", "up")
+        self.assertEqual((steady["tried"], steady["stdio"], steady["tools"]), (True, False, 2))
+        self.assertNotIn("remedy", steady)
+        before = len(self.steady.seen("tools/list"))
+        self.assertRegex(self.command("status"), r"MCP servers  personal has no calls yet, steady worked \d+ s ago")
+        self.shown("steady")  # as the dashboard does, again and again
+        self.assertEqual(len(self.steady.seen("tools/list")), before + 1)
+        self.assertEqual(self.personal.seen("tools/list"), [])
+        self.assertEqual([self.shown("personal")[name] for name in ("health", "tried")], ["unknown", False])
+
+
 class Remote(HealthTest):
     @classmethod
     def prepare(cls):
-        cls.steady, cls.personal, cls.locked, cls.old, cls.ailing = (cls.server() for _ in range(5))
+        cls.locked, cls.old, cls.ailing = (cls.server() for _ in range(3))
         cls.late_port, cls.old.RequestHandlerClass = cls.run_.ports.next(), OldTransport
         cls.proxied, cls.mortal = cls.server(), cls.server()
         cls.proxied.RequestHandlerClass = ProxyWithoutServer
@@ -70,22 +92,9 @@ class Remote(HealthTest):
 
     @classmethod
     def apps(cls):
-        urls = {name: getattr(cls, name).url for name in ("steady", "locked", "old", "ailing", "proxied", "mortal")}
+        urls = {name: getattr(cls, name).url for name in ("locked", "old", "ailing", "proxied", "mortal")}
         urls["late"] = f"http://127.0.0.1:{cls.late_port}/mcp"
-        header = {"type": "unprotected", "headers": [{"name": "X-User", "value": "{{ token.sub }}"}]}
-        personal = mcp.proxy_app("personal", cls.personal.url, outbound=header)
-        return [personal, *(mcp.proxy_app(name, url) for name, url in urls.items())]
-
-    def test_a_server_is_tried_for_the_status_and_not_at_all_if_it_needs_a_user(self):
-        steady = self.await_health("steady", "up")
-        self.assertEqual((steady["tried"], steady["stdio"], steady["tools"]), (True, False, 2))
-        self.assertNotIn("remedy", steady)
-        before = len(self.steady.seen("tools/list"))
-        self.assertRegex(self.command("status"), r"MCP servers  personal has no calls yet, steady worked \d+ s ago, ")
-        self.shown("steady")  # as the dashboard does, again and again
-        self.assertEqual(len(self.steady.seen("tools/list")), before + 1)
-        self.assertEqual(self.personal.seen("tools/list"), [])
-        self.assertEqual([self.shown("personal")[name] for name in ("health", "tried")], ["unknown", False])
+        return [mcp.proxy_app(name, url) for name, url in urls.items()]
 
     def test_the_status_finds_a_server_that_has_died_since_its_last_call(self):
         def crash(_):
