@@ -199,8 +199,9 @@ Result<Database::Connection> connect_to_read(const std::string& path, bool with_
 // without PATH-shm has no writer, and a reader that locks would create it.
 Result<Database::Connection> connect_beside_writer(const std::string& path) {
   const bool with_log = size_of_file(path + "-journal") == 0;
+  const std::string log = log_path_of(path), index = log.substr(0, log.rfind('-')) + "-shm";
   std::error_code ignored;
-  if (with_log && size_of_file(path + "-shm") > 0 && std::filesystem::exists(log_path_of(path), ignored)) {
+  if (with_log && size_of_file(index) > 0 && std::filesystem::exists(log, ignored)) {
     Result<Database::Connection> locking = connect_to(
         "file:" + http::encode_component(path) + "?readonly_shm=1", SQLITE_OPEN_READONLY | SQLITE_OPEN_URI);
     if (locking && query_number(locking->get(), "PRAGMA schema_version")) return locking;

@@ -37,7 +37,8 @@ class BesideWriter : public testing::Test {
 };
 
 TEST_F(BesideWriter, ACheckpointDuringTheReadLosesNoRow) {
-  const Database::Connection reader = connect_beside_writer(path()).value();
+  std::filesystem::create_symlink(path(), folder_ + "/link.db");
+  const Database::Connection reader = connect_beside_writer(folder_ + "/link.db").value();
   Statement select = Statement::prepare(reader.get(), "SELECT n FROM numbers").value();
   int count = 0;
   for (; select.step().value_or(false); ++count) {
