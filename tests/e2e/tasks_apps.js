@@ -102,6 +102,27 @@ async function restrictTheWiki(admin) {
   assert.equal(await ask("wiki", "bob"), 200);
 }
 
+async function giveItToATeamWithoutMembers(admin) {
+  const team = admin.page.getByRole("checkbox", { name: "newcomers" });
+  const applyAndOpen = async (menu) => {
+    await admin.button("Save").click();
+    await admin.press("Apply");
+    await admin.go(menu);
+  };
+  await admin.page.getByLabel("Find or add a group").fill("newcomers");
+  await admin.page.keyboard.press("Enter");
+  await applyAndOpen("Groups");
+  await admin.row("newcomers", WIKI).waitFor();
+  await admin.go("Applications");
+  await admin.link("nas").click();
+  await team.waitFor();
+  await admin.go("Applications");
+  await admin.link(WIKI).click();
+  await team.uncheck();
+  await applyAndOpen("Applications");
+  await admin.link(WIKI).click();
+}
+
 async function changeApplication(admin) {
   await admin.go("Applications");
   await admin.row(WIKI, "Behind Kith", "Everybody", "Healthy").waitFor();
@@ -123,6 +144,7 @@ async function changeApplication(admin) {
     await admin.link(WIKI).click();
     await admin.page.getByRole("checkbox", { name: "Demand a second factor", checked: isDemanded }).waitFor();
   }
+  await giveItToATeamWithoutMembers(admin);
 }
 
 async function openAPath(admin) {

@@ -11,7 +11,7 @@ import { Modal } from "../ui/dialogs";
 import { count, label, NONE, some, text } from "../ui/format";
 import { Link, navigate, useQuery } from "../ui/router";
 import { type Column, PagedTable } from "../ui/Table";
-import { groupPage, isAbout, useApplications, useGroups } from "./Groups";
+import { groupPage, groupsNamedBy, isAbout, useApplications, useGroups } from "./Groups";
 
 type GroupName = Pick<UserGroup, "name" | "connector">;
 
@@ -113,6 +113,15 @@ function NewGroup({ known, onClose }: { known: UserGroup[]; onClose: () => void 
   );
 }
 
+function withEmptyGroups(groups: UserGroup[], apps?: Application[]): UserGroup[] {
+  const empty = [...new Set(groups.map(({ connector }) => connector))].flatMap((connector) =>
+    groupsNamedBy(apps, connector)
+      .filter((name) => !groups.some((one) => one.name === name && one.connector === connector))
+      .map((name) => ({ name, connector, members: 0 })),
+  );
+  return [...groups, ...empty];
+}
+
 function GroupList() {
   const may = useMay();
   const [isAdding, setAdding] = useState(false);
@@ -137,10 +146,14 @@ function GroupList() {
     apps && { name: "Applications", style: "wide", cell: (group) => text(some(opened(group))) },
     { name: "Role", cell: ({ role }) => (role ? <Badge tone="accent">{label(role)}</Badge> : NONE) },
   ];
-  const groups = data?.groups.filter(({ name }) => name.toLowerCase().includes(search.toLowerCase()));
+  const listed = data && (data.matched > data.groups.length ? data.groups : withEmptyGroups(data.groups, apps));
+  const groups = listed?.filter(({ name }) => name.toLowerCase().includes(search.toLowerCase()));
   return (
     <>
-      <PageHead title="Groups" about="A group exists as long as somebody is in it, or a role names it.">
+      <PageHead
+        title="Groups"
+        about="A group exists as long as somebody is in it, or a role or an application names it."
+      >
         <Search name="Name" onSearch={setSearch} />
         {may("POST /memberships") && (
           <button className="primary" onClick={() => setAdding(true)}>

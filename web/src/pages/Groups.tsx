@@ -22,6 +22,11 @@ export function useApplications(): Application[] | undefined {
 
 export const isAbout = (app: Application, connector: string) => !app.connectors || app.connectors.includes(connector);
 
+/** A new team may get its applications before it has members. */
+export const groupsNamedBy = (apps: Application[] | undefined, connector: string) => [
+  ...new Set(apps?.flatMap((app) => (isAbout(app, connector) && app.allow?.groups) || [])),
+];
+
 interface GroupPickerProps {
   legend: string;
   /** Whose groups to offer. */
@@ -37,8 +42,7 @@ export function GroupPicker({ legend, connector, chosen, onChange }: GroupPicker
   const [pinned, setPinned] = useState(chosen);
   const wanted = typed.trim();
   const known = new Map(data?.groups.filter((group) => group.connector === connector).map((one) => [one.name, one]));
-  // A new team may get its applications before it has members.
-  const named = useApplications()?.flatMap((app) => (isAbout(app, connector) && app.allow?.groups) || []) ?? [];
+  const named = groupsNamedBy(useApplications(), connector);
   const matches = [...new Set([...known.keys(), ...named])].filter((name) =>
     name.toLowerCase().includes(wanted.toLowerCase()),
   );
