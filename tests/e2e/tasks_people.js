@@ -180,6 +180,10 @@ async function aGroupUntilADay(admin) {
   await admin.look("group");
   await admin.link("access review").click();
   await admin.row("bob", WIKI, "until Jun 30").waitFor();
+  await admin.page.getByRole("checkbox", { name: "With the last use" }).click();
+  await admin.row(SHOP, "None since").first().waitFor();
+  await admin.look("last-use");
+  await admin.page.goBack();
   await admin.page.goBack();
 
   await admin.button("Set the end of bob").click();

@@ -271,7 +271,8 @@ class InAnAccessReview(HistoryScene):
 
         for name in ("app", "web"):
             self.assertEqual(use_of("ann", name), (times["access", name], None))
-            self.assertEqual(use_of("bob", name), (None, oldest))
+            first = self.entries(kind="access", outcome="ok", app=name)[-1]["timestamp"]
+            self.assertEqual(use_of("bob", name), (None, first))
         self.assertEqual((use_of("ann", "vault"), use_of("ann", "llm")), ((None, oldest), (None, None)))
         printed = self.provider.command("access", "--last-use", "--user", "ann")
         self.assertRegex(printed, rf"vault +\S+ +allow +none since {oldest[:10]}")
@@ -281,6 +282,38 @@ class InAnAccessReview(HistoryScene):
         self.assertEqual((row["last_used"], row["unused_since"]), (times["access", "web"], ""))
         self.assertTrue(self.provider.command("access", "-o", "csv").splitlines()[0].endswith(",access,note"))
         self.assertEqual(self.api().send("GET", "/access?last_use=yes").status, 400)
+
+    def test_a_client_that_only_refreshes_is_in_use(self):
+        eve = recheck.Person(self, "erased-eve")
+        for _ in range(3):
+            eve.refresh()
+        *days, signed_in = self.entries(user="erased-eve", app="web")
+        self.assertEqual(len({one["timestamp"][:10] for one in days}), len(days))
+        self.assertIn("signed in", signed_in["cause"])
+        [row] = self.api().get("/access?last_use=true&user=erased-eve&name=web")["rows"]
+        self.assertEqual(row["last_used"], days[0]["timestamp"])
+
+
+class WithTwoLogins(HistoryScene):
+    layout = "node"
+
+    @classmethod
+    def customize(cls, config, node):
+        super().customize(config, node)
+        config["connectors"].append({**cls.connector(), "name": "other", "loginPath": "/.kith/other"})
+        upstream = config["apps"][0]["upstream"]
+        for name, idp in (("of-other", "other"), ("of-corp", "corp")):
+            route = {"routePatterns": [f"/echo/{name}"], "upstream": upstream, "policies": [allow("/", idp)]}
+            config["apps"].append({"name": name, "type": "proxy", **route})
+
+    def test_a_use_counts_for_the_login_that_the_application_accepts(self):
+        browser = recheck.Person(self, "ann").browser
+        page = oidc.submit(
+            browser, oidc.follow(browser, browser.get("/echo/of-other")), username="bob", password=PASSWORD
+        )
+        self.assertEqual((page.status, browser.get("/echo/of-corp").status), (200, 200))
+        for app, user in (("of-other", "other:bob"), ("of-corp", "corp:ann")):
+            self.assertEqual([one["user"] for one in self.entries(kind="access", outcome="ok", app=app)], [user])
 
 
 class WithScriptsAndKeys(HistoryScene):

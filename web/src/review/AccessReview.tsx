@@ -41,7 +41,7 @@ const LAST_USE: Column<Line> = {
 
 function Answer({ filter }: { filter: Filter }) {
   const [cursors, setCursors] = useState<string[]>([]);
-  const path = withQuery("/access", { ...filter, last_use: true, limit: CELLS_OF_PAGE, after: cursors.at(-1) ?? "" });
+  const path = withQuery("/access", { ...filter, limit: CELLS_OF_PAGE, after: cursors.at(-1) ?? "" });
   const { data, error } = usePoll(path, INTERVAL_MS, loadAccess);
   const none = filter.user ? "This person has no access." : "Nobody has access.";
   return (
@@ -50,7 +50,7 @@ function Answer({ filter }: { filter: Filter }) {
       {(data || !error) && (
         <Table
           name="Access"
-          columns={data?.rows.some((row) => row.last_used ?? row.unused_since) ? [...COLUMNS, LAST_USE] : COLUMNS}
+          columns={filter.last_use ? [...COLUMNS, LAST_USE] : COLUMNS}
           rows={data && linesOf(data.rows)}
           rowKey={(line) => line.key}
           empty={cursors.length > 0 ? "Nobody else has access." : none}
@@ -66,13 +66,13 @@ function Answer({ filter }: { filter: Filter }) {
 export function AccessReview() {
   const query = useQuery();
   const { team } = useCaller();
-  const { user = "", connector = "", kind = "", name = "", part = "" } = Object.fromEntries(query);
-  const filter = { user, connector, kind, name, part };
+  const { user = "", connector = "", kind = "", name = "", part = "", last_use = "" } = Object.fromEntries(query);
+  const filter = { user, connector, kind, name, part, last_use };
   const people = team ? `the people of ${team}` : "the people whom Kith knows";
   return (
     <>
       <PageHead title="Access review" about={`Who can use what, among ${people}. What is denied is not listed.`}>
-        <ExportButton path={withQuery("/access/export", { ...filter, last_use: true })} file="access.csv" />
+        <ExportButton path={withQuery("/access/export", filter)} file="access.csv" />
       </PageHead>
       <Card>
         <Filters filter={filter} />

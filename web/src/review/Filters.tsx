@@ -1,5 +1,6 @@
 // The question of an access review: a person, a thing, or both.
 import { type FormEvent, useEffect, useState } from "react";
+import { useCaller } from "../api/access";
 import { usePoll } from "../api/hooks";
 import { withQuery } from "../api/paths";
 import type { AccessResource } from "../api/types";
@@ -8,7 +9,7 @@ import { choicesFrom } from "../rows/schema";
 import { Link, navigate } from "../ui/router";
 import { KINDS } from "./kinds";
 
-export type Filter = Record<"user" | "connector" | "kind" | "name" | "part", string>;
+export type Filter = Record<"user" | "connector" | "kind" | "name" | "part" | "last_use", string>;
 
 const PART_NAMES: Record<string, string | undefined> = { app: "Path", model: "Model", tool: "Tool", role: "Team" };
 
@@ -44,6 +45,7 @@ function ResourceOptions({ resources }: { resources: AccessResource[] }) {
 
 export function Filters({ filter }: { filter: Filter }) {
   const resources = usePoll("/access/resources", 60_000).data?.resources ?? [];
+  const { team } = useCaller();
   const [user, setUser] = useState(filter.user);
   const [part, setPart] = useState(filter.part);
   useEffect(() => setUser(filter.user), [filter.user]);
@@ -87,6 +89,16 @@ export function Filters({ filter }: { filter: Filter }) {
         />
       )}
       <button>Show</button>
+      {!team && (
+        <label className="row">
+          <input
+            type="checkbox"
+            checked={!!filter.last_use}
+            onChange={(event) => show({ last_use: event.target.checked ? "true" : "" })}
+          />
+          With the last use
+        </label>
+      )}
       {Object.values(filter).some(Boolean) && <Link to="/access">Clear</Link>}
     </form>
   );

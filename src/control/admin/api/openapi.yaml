@@ -1236,8 +1236,8 @@ components:
         access: {type: string, enum: [allow, unknown]}
         note: {type: string}
         until: {type: string, format: date-time, description: "When the access ends by itself. The note says so too."}
-        last_used: {type: string, format: date-time, description: "A session counts at its first use, and a client at a sign-in."}
-        unused_since: {type: string, format: date-time, description: "In place of `last_used`, the time of the history's oldest entry."}
+        last_used: {type: string, format: date-time, description: "A session counts at its first use, and a client at a sign-in and at a day's first refresh."}
+        unused_since: {type: string, format: date-time, description: "In place of `last_used`, the oldest use by anybody that the history has, or else its oldest entry. Absent where regions keep their own histories."}
     AccessKind: {type: string, enum: [app, client, model, tool, role]}
     AccessResources:
       type: object

@@ -9,7 +9,8 @@
 namespace kith::admin {
 
 struct LastUses {
-  int64_t oldest_ms = 0;  // of any entry; 0: the history is empty
+  int64_t oldest_ms = 0;                                 // of any entry; 0: the history is empty
+  std::map<std::string, int64_t, std::less<>> first_ms;  // of any person's use, by the application's name
   // Unix milliseconds, by CONNECTOR:SUBJECT and the application's name.
   std::map<std::pair<std::string, std::string>, int64_t> times_ms;
 };

@@ -64,11 +64,19 @@ uint64_t number_of_use(std::string_view holder, std::string_view app) {
   return (Reader(hash).u64() >> 1) | 1;
 }
 
+// A session may also have logins that the application does not accept.
+const identity::Identity& user_of_app(const AppConfig& app, const Identities& identities) {
+  for (size_t i = identities.size(); i-- > 0;)
+    for (const PolicyConfig& policy : app.policies)
+      if (std::ranges::count(policy.idps, identities[i].connector) > 0) return identities[i];
+  return identities.back();
+}
+
 void record_first_use(const RequestContext& context) {
   const AppConfig& app = context.app->config;
   // The modes behind blocks record their own clients, models and tools.
   if (context.routes.config.blocks.contains(app.name) || context.session.identities().empty()) return;
-  const identity::Identity& who = context.session.identities().back();
+  const identity::Identity& who = user_of_app(app, context.session.identities());
   HistoryEntry entry = success_of(context, kAccess, identity::provider_of(who), who.subject);
   const bool has_session = context.session.token == nullptr && context.session.known;
   const std::string day = format_rfc3339(context.now).substr(0, 10);
@@ -178,6 +186,17 @@ void record_client_use(const RequestContext& context, std::string_view app, std:
   entry.app = app;
   entry.cause = "The user was signed in to the application.";
   entry.counts_repeats = true;
+  context.history->record(std::move(entry));
+}
+
+void record_client_tokens(const RequestContext& context, std::string_view app, std::string_view connector,
+                          std::string_view subject) {
+  if (context.history == nullptr) return;
+  HistoryEntry entry = success_of(context, kAccess, connector, subject);
+  entry.app = app;
+  entry.cause = "The application has got tokens for the user, for the first time that day.";
+  std::string holder = format_rfc3339(context.now).substr(0, 10);
+  entry.once = number_of_use(holder.append(connector).append(":").append(subject), app);
   context.history->record(std::move(entry));
 }
 

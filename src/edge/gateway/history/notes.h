@@ -37,6 +37,9 @@ HistoryEntry success_of(const RequestContext& context, std::string_view kind, st
 // Records that the person was let into an OpenID or SAML client.
 void record_client_use(const RequestContext& context, std::string_view app, std::string_view connector,
                        std::string_view subject);
+// Records, once a day, that a client has got tokens for the person without a browser, as by a refresh.
+void record_client_tokens(const RequestContext& context, std::string_view app, std::string_view connector,
+                          std::string_view subject);
 
 // Records each session's first use of an application, and a bearer token's first of the day. Of one loop.
 //

@@ -151,7 +151,8 @@ runtime::Task<admin::ControlReply> read_access(AccessParts parts, bool is_export
   AskedUses uses;
   if (last_use == "true") {
     // A team's lead is not told when its members open applications.
-    auto reading = UseColumns::read(question.team.empty() ? parts.plane : nullptr);
+    auto reading =
+        UseColumns::read(question.team.empty() ? parts.plane : nullptr, parts.running.clusters.size() > 1);
     Result<UseColumns> read = co_await std::move(reading);
     if (!read) co_return admin::failure_of(read.error());
     uses = std::make_shared<const UseColumns>(*std::move(read));
