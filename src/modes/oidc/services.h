@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "base/lru_cache.h"
+#include "gateway/history/notes.h"
 #include "gateway/mode.h"
 #include "gateway/session/sealer.h"
 #include "identity/cached.h"
@@ -59,6 +60,7 @@ class Services {
   gateway::PurposeKeys position_keys;  // refresh_token.h
   Log log;
   Signer signer;
+  gateway::FirstUses first_uses;
 
   std::map<std::string, StoredGrant, std::less<>> own_grants;  // by client ID, for client credentials
   std::map<std::string, std::unique_ptr<identity::Cached<jose::KeySet>>, std::less<>>

@@ -16,6 +16,8 @@
 namespace kith::gateway {
 namespace {
 
+constexpr uint64_t kSpread = 0x9E3779B97F4A7C15U;
+
 // The reasons of the access log about which the client's message says too little.
 constexpr std::pair<std::string_view, std::string_view> kCausesByReason[] = {
     {"too many requests", "A rate limit of the application is used up."},
@@ -64,6 +66,12 @@ uint64_t number_of_use(std::string_view holder, std::string_view app) {
   return (Reader(hash).u64() >> 1) | 1;
 }
 
+uint64_t number_of_daily_use(WallTime now, std::string_view connector, std::string_view subject,
+                             std::string_view app) {
+  std::string holder = format_rfc3339(now).substr(0, 10);
+  return number_of_use(holder.append(connector).append(":").append(subject), app);
+}
+
 // A session may also have logins that the application does not accept.
 const identity::Identity& user_of_app(const AppConfig& app, const Identities& identities) {
   for (size_t i = identities.size(); i-- > 0;)
@@ -79,9 +87,8 @@ void record_first_use(const RequestContext& context) {
   const identity::Identity& who = user_of_app(app, context.session.identities());
   HistoryEntry entry = success_of(context, kAccess, identity::provider_of(who), who.subject);
   const bool has_session = context.session.token == nullptr && context.session.known;
-  const std::string day = format_rfc3339(context.now).substr(0, 10);
-  entry.once = number_of_use(
-      has_session ? context.session.known->key().hex() : day + who.connector + ":" + who.subject, app.name);
+  entry.once = has_session ? number_of_use(context.session.known->key().hex(), app.name)
+                           : number_of_daily_use(context.now, who.connector, who.subject, app.name);
   const std::string credential = context.basic == Basic::valid ? "An app password" : "A bearer token";
   entry.cause = has_session ? "The session has used the application for the first time."
                             : credential + " has used the application for the first time that day.";
@@ -189,34 +196,40 @@ void record_client_use(const RequestContext& context, std::string_view app, std:
   context.history->record(std::move(entry));
 }
 
-void record_client_tokens(const RequestContext& context, std::string_view app, std::string_view connector,
-                          std::string_view subject) {
-  if (context.history == nullptr) return;
+void FirstUses::note(const RequestContext& context) {
+  const SessionView& session = context.session;
+  uint64_t holder = 0;
+  if (session.token == nullptr && session.known) {
+    std::memcpy(&holder, session.known->key().bytes.data(), sizeof holder);
+  } else if (!session.identities().empty()) {
+    holder = std::hash<std::string>()(session.identities().back().subject);
+  }
+  if (is_first(holder, static_cast<uint64_t>(context.app - context.routes.apps.data()), context.now))
+    record_first_use(context);
+}
+
+void FirstUses::note_tokens(const RequestContext& context, std::string_view app, std::string_view connector,
+                            std::string_view subject) {
+  const std::hash<std::string_view> hash;
+  if (context.history == nullptr ||
+      !is_first(hash(connector) * kSpread + hash(subject), hash(app), context.now))
+    return;
   HistoryEntry entry = success_of(context, kAccess, connector, subject);
   entry.app = app;
   entry.cause = "The application has got tokens for the user, for the first time that day.";
-  std::string holder = format_rfc3339(context.now).substr(0, 10);
-  entry.once = number_of_use(holder.append(connector).append(":").append(subject), app);
+  entry.once = number_of_daily_use(context.now, connector, subject, app);
   context.history->record(std::move(entry));
 }
 
-void FirstUses::note(const RequestContext& context) {
-  constexpr uint64_t kSpread = 0x9E3779B97F4A7C15U;
-  const SessionView& session = context.session;
-  uint64_t pair = 0;
-  if (session.token == nullptr && session.known) {
-    std::memcpy(&pair, session.known->key().bytes.data(), sizeof pair);
-  } else if (!session.identities().empty()) {
-    pair = std::hash<std::string>()(session.identities().back().subject);
-  }
-  const auto hour = static_cast<uint64_t>(context.now.time_since_epoch() / 1h);
-  pair = (pair + hour + static_cast<uint64_t>(context.app - context.routes.apps.data()) * kSpread) * kSpread;
+bool FirstUses::is_first(uint64_t holder, uint64_t app, WallTime now) {
+  const auto hour = static_cast<uint64_t>(now.time_since_epoch() / 1h);
+  const uint64_t pair = (holder + hour + app * kSpread) * kSpread;
   if (seen_.empty()) seen_.resize(kWays * kSets);
   const auto set = std::span(seen_).subspan((pair >> 32) % kSets * kWays, kWays);
-  if (std::ranges::find(set, pair) != set.end()) return;
+  if (std::ranges::find(set, pair) != set.end()) return false;
   std::shift_right(set.begin(), set.end(), 1);
   set.front() = pair;
-  record_first_use(context);
+  return true;
 }
 
 }  // namespace kith::gateway

@@ -37,11 +37,8 @@ HistoryEntry success_of(const RequestContext& context, std::string_view kind, st
 // Records that the person was let into an OpenID or SAML client.
 void record_client_use(const RequestContext& context, std::string_view app, std::string_view connector,
                        std::string_view subject);
-// Records, once a day, that a client has got tokens for the person without a browser, as by a refresh.
-void record_client_tokens(const RequestContext& context, std::string_view app, std::string_view connector,
-                          std::string_view subject);
 
-// Records each session's first use of an application, and a bearer token's first of the day. Of one loop.
+// Records each session's first use of an application, and the day's first use without a session. Of one loop.
 //
 // An allowed request costs one look into a table of the pairs that this loop has seen in the present hour.
 // So the application's last use moves each hour, and the history drops the pairs that it has already.
@@ -49,9 +46,15 @@ class FirstUses {
  public:
   // Call this for a request that has an app and a user, and that is about to be served.
   void note(const RequestContext& context);
+  // Call this when a client has got tokens for the person without a browser, as by a refresh.
+  void note_tokens(const RequestContext& context, std::string_view app, std::string_view connector,
+                   std::string_view subject);
 
  private:
   static constexpr size_t kWays = 4, kSets = 4096;
+
+  // Returns whether the pair is new in this hour, and remembers it.
+  bool is_first(uint64_t holder, uint64_t app, WallTime now);
 
   std::vector<uint64_t> seen_;  // empty until the first use
 };

@@ -68,8 +68,8 @@ std::string hand_out(Services& services, const TokenRequest& request, const Stor
       history->record(std::move(entry));
     }
     if (user && request.type != GrantType::authorization_code && request.type != GrantType::device_code)
-      gateway::record_client_tokens(request.context, request.client.configured().name, user->connector,
-                                    user->connector_subject);
+      services.first_uses.note_tokens(request.context, request.client.configured().name, user->connector,
+                                      user->connector_subject);
   }
   return json::serialize(response);
 }
