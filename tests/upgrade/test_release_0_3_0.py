@@ -89,12 +89,16 @@ class KeptFolder:
         scene = cls.enterClassContext(cls.scene_class())
         cls.run_, (cls.node, cls.left) = scene.run, scene.resume(program())
         cls.web, cls.tokens = cls.node.client(), cls.left["tokens"]
+        cls.settle()
+        cls.status = json.loads(cls.node.ask("status", "-o", "json"))  # before a test causes a warning
+
+    @classmethod
+    def settle(cls):
+        """Does what the operator has to do after the start."""
 
     def test_nothing_else_needs_attention(self):
-        status = json.loads(self.node.ask("status", "-o", "json"))
-        # Another test of this class may have called that model.
-        warnings = [one for one in status["warnings"] if not one.endswith("sealed/m, for lack of a price")]
-        self.assertEqual((status["status"], len(warnings)), ("up", len(self.warnings)), warnings)
+        warnings = self.status["warnings"]
+        self.assertEqual((self.status["status"], len(warnings)), ("up", len(self.warnings)), warnings)
         for said, beginning in zip(warnings, self.warnings):
             self.assertTrue(said.startswith(beginning), said)
 

@@ -51,8 +51,7 @@ class AClusterOfRelease040ThatHasLostAMember(earlier.KeptFolder, unittest.TestCa
     scene_class, warnings = folders_0_4_0.Bereft, [NO_BACKUPS]
 
     @classmethod
-    def setUpClass(cls):
-        super().setUpClass()
+    def settle(cls):
         cls.roster = cls.node.roster()
         cls.early_reply = cls.web.post("/oauth2/introspect", token=cls.tokens["live"]["access_token"])
         cls.node.ask("forget", "second")
