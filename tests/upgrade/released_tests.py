@@ -24,7 +24,7 @@ COMMITS = {"0.2.0": "65ed2af8", "0.3.0": "8335f0d5", "0.4.0": "9d47d724", "0.5.0
 # Later releases know the levels: their tests expect the default one, and set another where they need it.
 LEVELS = {"0.2.0": "0.2"}
 # These run none of today's programs, only the release's own tools. ./dev does not install its linters.
-OF_ITS_TOOLS = ("test_lint.py", "test_dev_*.py", "test_drill_model.py", "test_runner.py")
+OF_ITS_TOOLS = ("test_lint.py", "test_dev_*.py", "test_docs_prose.py", "test_drill_model.py", "test_runner.py")
 KINDS = ("corrected", "returned", "reworded", "added")
 Results = list[dict[str, Any]]
 
