@@ -8,7 +8,9 @@ import socket
 import unittest
 import urllib.parse
 
+import regions_scene
 import test_identity_recheck as recheck
+from drill.world import LOGGED_IN
 from harness import ldap, mcp, oidc
 from harness.admin import MASTER_KEY, Api
 from harness.cluster import PASSWORD, password_hash
@@ -301,8 +303,10 @@ class WithTwoLogins(HistoryScene):
     def customize(cls, config, node):
         super().customize(config, node)
         config["connectors"].append({**cls.connector(), "name": "other", "loginPath": "/.kith/other"})
+        config["connectors"].append({"name": "any", "type": "continuity", "failover": {"idps": ["corp", "other"]}})
+        config["apps"].append(oidc.client_app("client-of-any", authentication={"idps": ["any"]}))
         upstream = config["apps"][0]["upstream"]
-        for name, idp in (("of-other", "other"), ("of-corp", "corp")):
+        for name, idp in (("of-other", "other"), ("of-corp", "corp"), ("of-any", "any")):
             route = {"routePatterns": [f"/echo/{name}"], "upstream": upstream, "policies": [allow("/", idp)]}
             config["apps"].append({"name": name, "type": "proxy", **route})
 
@@ -314,6 +318,17 @@ class WithTwoLogins(HistoryScene):
         self.assertEqual((page.status, browser.get("/echo/of-corp").status), (200, 200))
         for app, user in (("of-other", "other:bob"), ("of-corp", "corp:ann")):
             self.assertEqual([one["user"] for one in self.entries(kind="access", outcome="ok", app=app)], [user])
+
+    def test_a_use_through_a_continuity_connector_counts_for_its_members_user(self):
+        browser = self.new_browser()
+        self.assertEqual(browser.login("/echo/of-any", "erased-eve", PASSWORD).status, 200)
+        self.party("client-of-any").login(browser)
+        # A client knows only the continuity connector, at which one subject is one user of all its members.
+        for app, connectors in (("of-any", ["corp"]), ("client-of-any", ["corp", "other"])):
+            [entry] = self.entries(kind="access", outcome="ok", app=app)
+            rows = self.api().get(f"/access?last_use=true&name={app}")["rows"]
+            used = [(one["connector"], one["user"], one["last_used"]) for one in rows if one.get("last_used")]
+            self.assertEqual(used, [(name, "erased-eve", entry["timestamp"]) for name in connectors])
 
 
 class WithScriptsAndKeys(HistoryScene):
@@ -479,3 +494,19 @@ class InAFlood(HistoryScene):
 
 if __name__ == "__main__":
     unittest.main()
+
+
+class InTwoRegions(regions_scene.SceneTest):
+    def test_a_review_calls_nothing_unused_since_the_other_region_has_its_own_history(self):
+        scene = self.make_scene("regions", sites=["a", "b"], level=newest_level(), features=())
+        scene.settings["apps"].append(scene.app("idle", LOGGED_IN))
+        scene.open()
+        here = scene.nodes[0]
+        self.assertIsNotNone(scene.log_in(here, "ann"))
+
+        def rows():
+            printed = here.command("access", "--last-use", "--user", "ann", "-o", "json").stdout
+            return {one["name"]: one for one in json.loads(printed)["rows"]}
+
+        regions_scene.eventually(lambda: rows().get("site", {}).get("last_used"), "the use is not shown")
+        self.assertEqual(rows()["idle"].keys() & {"last_used", "unused_since"}, set())
