@@ -18,6 +18,7 @@ from package.image import instruction
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PACKAGES = pathlib.Path(os.environ.get("KITH_PACKAGES") or ROOT / "build/packages")
 NOBODY = "65534:65534"
+MAX_BYTES = 15e6
 
 
 def made(pattern):
@@ -26,13 +27,18 @@ def made(pattern):
 
 
 class Artifacts(ProcessTest):
-    def test_both_are_small_and_have_checksums_and_an_sbom(self):
+    def test_the_deb_is_small(self):
+        self.assertLessEqual(made("*.deb").stat().st_size, MAX_BYTES)
+
+    def test_the_tarball_is_small(self):
+        self.assertLessEqual(made("*.tar.gz").stat().st_size, MAX_BYTES)
+
+    def test_both_have_checksums_and_an_sbom(self):
         sums = dict(reversed(line.split()) for line in (PACKAGES / "SHA256SUMS").read_text().splitlines())
         self.assertEqual(set(sums), {path.name for path in PACKAGES.iterdir()} - {"SHA256SUMS"})
         for name, digest in sums.items():
             self.assertEqual(hashlib.sha256((PACKAGES / name).read_bytes()).hexdigest(), digest)
         for package, linkage in ((made("*.deb"), "dynamic"), (made("*.tar.gz"), "static")):
-            self.assertLessEqual(package.stat().st_size, 15e6)
             sbom = json.loads(made(f"{package.name}.cdx.json").read_text())
             self.assertEqual(sbom["metadata"]["component"]["hashes"][0]["content"], sums[package.name])
             components = {component["name"]: component for component in sbom["components"]}
