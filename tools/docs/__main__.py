@@ -8,7 +8,7 @@ import subprocess
 import sys
 import tempfile
 
-from . import check, navigation, search, sources
+from . import check, navigation, search, sources, words
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
@@ -43,6 +43,7 @@ def main() -> int:
         print(*problems, sep="\n", file=sys.stderr)
         return 1
     print(f"    {len(list(site.rglob('*.html')))} pages; open {site.relative_to(ROOT)}/index.html")
+    print(f"    {words.summary()}")
     return 0
 
 

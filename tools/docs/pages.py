@@ -11,6 +11,20 @@ HEADING = re.compile(r"^#+ +(.*)$", re.M)
 GENERATED = "<!-- generated: do not edit -->"
 MOVED = "<!-- moved -->"
 SEARCH_LINE = re.compile(r"^<!-- search: (.*?) *-->$", re.M)
+FOR_USERS = ("docs/", "examples/", "packaging/", "README.md", "SECURITY.md")
+FOR_CONTRIBUTORS = (
+    "docs/contributing/",
+    "docs/decisions/",
+    "docs/formats/",
+    "docs/fuzzing.md",
+    "docs/releasing.md",
+    "docs/terms.md",
+)
+
+
+def is_for_users(name: str) -> bool:
+    """Says whether the file with this path in the repository is a page for those who run Kith."""
+    return name.endswith(".md") and name.startswith(FOR_USERS) and not name.startswith(FOR_CONTRIBUTORS)
 
 
 def is_generated(text: str) -> bool:

@@ -12,7 +12,7 @@ from typing import Any
 from . import pages
 from .sources import OUTSIDE
 
-FOR_CONTRIBUTORS = ("decisions/", "formats/", "terms.html", f"{OUTSIDE}/STYLE")
+FOR_CONTRIBUTORS = ("contributing/", "decisions/", "formats/", "terms.html", f"{OUTSIDE}/STYLE")
 LISTS = (
     "index.html",
     "upgrading/earlier",

@@ -5,14 +5,13 @@ import pathlib
 import re
 import subprocess
 
-from .generate import ROOT, TEMPLATES
-from .pages import CODE_SPAN, is_generated, prose
+from .pages import CODE_SPAN, is_for_users, is_generated, prose
 
-MAX_WORDS_FOR_USERS = 58_375
-USERS, GENERATED, CONTRIBUTORS, CHANGELOG = "by hand, for users", "generated", "for contributors", "changelog"
+# These are not taken from generate.py, which needs PyYAML, while ./dev docs runs under any Python.
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+TEMPLATES = pathlib.Path(__file__).with_name("templates")
+USERS, GENERATED, CONTRIBUTORS, CHANGELOG = "for users", "generated", "for contributors", "in the changelog"
 BENCHMARKS = "docs/benchmarks.md"
-FOR_CONTRIBUTORS = ("docs/decisions/", "docs/formats/", "docs/fuzzing.md", "docs/releasing.md", "docs/terms.md")
-FOR_USERS = ("docs/", "examples/", "packaging/", "README.md", "SECURITY.md")
 
 
 def markdown() -> dict[str, str]:
@@ -27,7 +26,7 @@ def audience(name: str, text: str) -> str:
         return GENERATED
     if name == "CHANGELOG.md":
         return CHANGELOG
-    return USERS if name.startswith(FOR_USERS) and not name.startswith(FOR_CONTRIBUTORS) else CONTRIBUTORS
+    return USERS if is_for_users(name) else CONTRIBUTORS
 
 
 def prose_words(text: str) -> int:
@@ -49,10 +48,19 @@ def count() -> dict[str, collections.Counter[str]]:
     return parts
 
 
+def summary() -> str:
+    """Returns one line with the words of each audience. It is only a report, so a tree without git is no error."""
+    try:
+        parts = count()
+    except (FileNotFoundError, subprocess.CalledProcessError):
+        return "words: not counted, since git cannot list the files"
+    return "words: " + ", ".join(f"{parts[one].total():,} {one}" for one in (USERS, GENERATED, CONTRIBUTORS, CHANGELOG))
+
+
 def main() -> None:
     parts = count()
     for name, folders in sorted(parts.items()):
-        print(f"{folders.total():8,}  {name}" + (f" (at most {MAX_WORDS_FOR_USERS:,})" if name == USERS else ""))
+        print(f"{folders.total():8,}  {name}")
         for folder, words in sorted(folders.items()):
             print(f"    {words:8,}  {folder}")
 

@@ -4,6 +4,7 @@ import pathlib
 import re
 
 from docs import words
+from docs.pages import is_for_users
 from harness.levels import newest_level
 from harness.process import run_tool
 from harness.testing import ProcessTest, program
@@ -12,7 +13,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 SETTING = re.compile(r'(?:compatibility: "?|KITH_COMPATIBILITY=)(\d+\.\d+)')
 WHOLE_CONFIGURATION = re.compile(r"```yaml\n((?:version|compatibility):.*?)```", re.S)
 # The pages of the keys are generated from tools/docs/examples.
-NOT_FOR_NEW_INSTALLATIONS = ("docs/upgrading/", "docs/reference/keys/", *words.FOR_CONTRIBUTORS)
+NOT_FOR_NEW_INSTALLATIONS = ("docs/upgrading/", "docs/reference/keys/")
 
 
 def texts(*patterns):
@@ -23,7 +24,7 @@ def pages():
     return {
         name: text
         for name, text in words.markdown().items()
-        if name.startswith(words.FOR_USERS) and not name.startswith(NOT_FOR_NEW_INSTALLATIONS)
+        if is_for_users(name) and not name.startswith(NOT_FOR_NEW_INSTALLATIONS)
     }
 
 

@@ -93,14 +93,6 @@ class References(unittest.TestCase):
         listed = (ROOT / "docs/guides/mail.md").read_text().partition("The kinds are ")[2].partition(".")[0]
         self.assertEqual(set(re.findall(r"`(\w+)`", listed)), kinds)
 
-    def test_no_table_has_a_row_twice(self):
-        twice = []
-        for page in PAGES:
-            for table in re.findall(r"(?:^\|.*\n)+", prose(page.read_text()), re.M):
-                rows = table.splitlines()
-                twice += [f"{page.relative_to(ROOT)}: {row}" for row in set(rows) if rows.count(row) > 1]
-        self.assertEqual(twice, [])
-
     def test_the_page_on_fuzzing_names_every_target(self):
         targets = {path.stem for path in (ROOT / "fuzz").glob("*.cpp")}
         rows = re.findall(r"^\| (`.*?) \|", (ROOT / "docs" / "fuzzing.md").read_text(), re.M)

@@ -4,8 +4,9 @@ import os
 import pathlib
 import tempfile
 import unittest
+from unittest import mock
 
-from docs import check, dialect, navigation, search, sources
+from docs import check, dialect, navigation, search, sources, words
 from docs.__main__ import MKDOCS, ROOT, build
 from harness.tiers import slow
 
@@ -91,12 +92,29 @@ class Links(Tree):
 
 
 class Search(Tree):
-    def test_a_page_gets_its_search_words_as_tags_and_formats_are_left_out(self):
+    def test_a_page_gets_its_search_words_as_tags_and_pages_for_contributors_are_left_out(self):
         self.write("docs/guides/a.md", "# Log in\n<!-- search: SSO, Azure AD -->\n")
         locations = ["guides/a.html", "guides/a.html#log-in", "formats/journal.html", "decisions/0001.html#why"]
+        locations.append("contributing/dashboard.html")
         index = {"docs": [{"location": location} for location in locations]}
         expected = [{"location": locations[0], "tags": ["SSO", "Azure AD"], "boost": 1}, {"location": locations[1]}]
         self.assertEqual(search.prepared(index, self.root)["docs"], expected)
+
+
+class Words(unittest.TestCase):
+    def test_only_prose_counts(self):
+        text = "# Run it\n<!-- search: start -->\n- See [the page](a.md), or `kith run -c x`.\n```\nkith init\n```\n"
+        self.assertEqual(words.prose_words(text + "|Key|Use|\n|---|---|\n"), 8)
+
+    def test_a_page_for_contributors_does_not_count_for_users(self):
+        self.assertEqual(words.audience("docs/guides/dashboard.md", "# A\n"), words.USERS)
+        for name in ("docs/contributing/dashboard.md", "CONTRIBUTING.md"):
+            self.assertEqual(words.audience(name, "# A\n"), words.CONTRIBUTORS)
+
+    def test_the_report_is_one_line_also_where_git_fails(self):
+        self.assertRegex(words.summary(), r"^words: [1-9][\d,]* for users, .* for contributors, .*$")
+        with mock.patch.dict(os.environ, PATH=""):
+            self.assertIn("not counted", words.summary())
 
 
 class Dialect(unittest.TestCase):
