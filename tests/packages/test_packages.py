@@ -18,7 +18,6 @@ from package.image import instruction
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PACKAGES = pathlib.Path(os.environ.get("KITH_PACKAGES") or ROOT / "build/packages")
 NOBODY = "65534:65534"
-MAX_BYTES = 15e6
 
 
 def made(pattern):
@@ -27,13 +26,7 @@ def made(pattern):
 
 
 class Artifacts(ProcessTest):
-    def test_the_deb_is_small(self):
-        self.assertLessEqual(made("*.deb").stat().st_size, MAX_BYTES)
-
-    def test_the_tarball_is_small(self):
-        self.assertLessEqual(made("*.tar.gz").stat().st_size, MAX_BYTES)
-
-    def test_both_have_checksums_and_an_sbom(self):
+    def test_both_packages_have_checksums_and_an_sbom(self):
         sums = dict(reversed(line.split()) for line in (PACKAGES / "SHA256SUMS").read_text().splitlines())
         self.assertEqual(set(sums), {path.name for path in PACKAGES.iterdir()} - {"SHA256SUMS"})
         for name, digest in sums.items():

@@ -101,7 +101,7 @@ def clear_output(out: pathlib.Path) -> None:
 
 
 def finish_output(out: pathlib.Path, made: list[pathlib.Path]) -> None:
-    """Writes the checksums, and lists all files."""
+    """Writes the checksums, and lists all files with their sizes."""
     sums = out / "SHA256SUMS"
     sums.write_text("".join(f"{hashlib.sha256(path.read_bytes()).hexdigest()}  {path.name}\n" for path in made))
     for path in [*made, sums]:
