@@ -6,6 +6,7 @@
   settle     waits until replication and the records of usage have caught up
   contract   checks responses of the admin API against its OpenAPI document, with python3-jsonschema
   unshared   gives each test of a class a scene of its own
+  renewal    gives the rest of a class a new scene after one of its tests has failed
   balancer   HAProxy and NGINX in front of the nodes, round robin, no affinity
   browser    one person: cookies, redirects, forms
   upstream   an application that tells what reached it
