@@ -564,9 +564,10 @@ Task<void> Site::log_out(Person& person) {
   request.browser().with("Sec-Fetch-Site", "same-origin");
   const std::optional<Answer> answer = co_await ask(person.browser, std::move(request));
   if (!answer) co_return;
-  // A node that is cut off from the session cannot tell its providers, and leaves a note of that.
+  // A node that is cut off from the session, or finds it expired, cannot tell its providers, and leaves a
+  // note of that.
   const std::string left = session_of(person.browser);
-  const bool is_note = left.starts_with("out-") && whole_since_ > world.now() - kSpread;
+  const bool is_note = left.starts_with("out-") && (is_over(person) || whole_since_ > world.now() - kSpread);
   if (answer->head().status != 200 || !(left.empty() || is_note))
     violation(person.name + " cannot log out at " + answer->node->name);
   ++figures.logouts;
