@@ -7,7 +7,7 @@ import random
 
 from harness.billing_provider import CACHED_PRICE, INPUT_PRICE, PRICING, PromptCache
 from harness.process import wait_until
-from harness.settle import settle
+from harness.settle import control, settle
 from harness.tiers import slow
 from llm_bills import CLAUDE, GPT, BillTest, Call
 from llm_nodes import CHAT, MESSAGES, RESPONSES
@@ -54,16 +54,6 @@ class Conversation:
             call.leave()
             return response.status
 
-    def turn_until_admitted(self, node, **how):
-        """A node stores a turn's count after the response. Until then it goes by size, and a refusal costs nothing."""
-        history = list(self.turns)
-
-        def is_admitted():
-            self.turns = list(history)
-            return self.turn(node, **how) == 200
-
-        wait_until(is_admitted, 30, "the turn is admitted")
-
 
 class Estimates(BillTest):
     def setUp(self):
@@ -74,6 +64,18 @@ class Estimates(BillTest):
 
 
 class OneNode(Estimates):
+    def cache_bytes(self):
+        return control(self.nodes[0], "/members")["clusters"][0]["memory"]["caches"]
+
+    def counted_turn(self, talk, **how):
+        """A node stores a turn's count after the response, and until then estimates the next turn by its size.
+
+        Only the first two counts of a conversation make the cache grow. A later one replaces the oldest.
+        """
+        before = self.cache_bytes()
+        self.assertEqual(talk.turn(**how), 200)
+        wait_until(lambda: self.cache_bytes() > before, 30, "the node has stored the turn's count")
+
     def cost_of(self, talk, end):
         before = self.settled(talk.team)
         self.assertEqual(talk.turn(self.nodes[0], end), 200)
@@ -87,7 +89,7 @@ class OneNode(Estimates):
                 # What the first turn leaves is enough for the count, and not for three bytes a token.
                 team = self.team(2.2 * miss)
                 talk = Conversation(self.mock, team, path, model, words(LONG))
-                self.assertEqual(talk.turn(**short), 200)
+                self.counted_turn(talk, **short)
                 history = list(talk.turns)
 
                 def status_of(turns, key=team.key, text=""):
@@ -99,14 +101,14 @@ class OneNode(Estimates):
                 self.assertEqual(status_of([history[0], ("assistant", "I have not."), *history[2:]]), 429)
                 self.assertEqual(status_of(list(history), key=self.key(user_path=team.path)), 429)
                 self.assertEqual(status_of(list(history), text=words(LONG // 4)), 429)
-                talk.turn_until_admitted(**short)
+                self.counted_turn(talk, **short)
 
     def test_a_cached_conversation_is_reserved_as_a_miss(self):
         team = self.team(2.05 * LONG * INPUT_PRICE)
         talk = Conversation(self.mock, team, CHAT, GPT, words(LONG))
         short = {"node": self.nodes[0], "stream": False, "maximum": 100}
-        self.assertEqual(talk.turn(**short), 200)
-        talk.turn_until_admitted(**short)
+        for _ in range(2):
+            self.counted_turn(talk, **short)
         self.assertLess(self.settled(team), 1.2 * LONG * INPUT_PRICE)  # a hit would fit, and a miss does not
         self.assertEqual(talk.turn(**short), 429)
 
