@@ -119,9 +119,10 @@ class _Handler(http.server.BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         raw = self.rfile.read(int(self.headers["Content-Length"]))
         self.script = self.server.scripts[int(re.findall(rb"#script(\d+)#", raw)[-1])]
-        self.script.has_arrived, self.begun = True, time.monotonic()
+        self.begun, body = time.monotonic(), json.loads(raw)
+        self.script.limit = body.get("max_tokens") or body.get("max_completion_tokens") or body.get("max_output_tokens")
+        self.script.has_arrived = True  # last, since a test that sees it reads the limit
         try:
-            body = json.loads(raw)
             self.serve(body, len(json.dumps(body.get("messages") or body["input"])) // 4)
         finally:
             self.script.has_ended = True
@@ -129,7 +130,6 @@ class _Handler(http.server.BaseHTTPRequestHandler):
     def serve(self, body: Json, text_tokens: int) -> None:
         script = self.script
         dialect = self.path.partition("?")[0].rpartition("/")[2].replace("completions", "chat")
-        script.limit = body.get("max_tokens") or body.get("max_completion_tokens") or body.get("max_output_tokens")
         written = min(script.tokens, script.limit or LONGEST_ANSWER)
         script.is_cut = written < script.tokens
         searches = min(script.searches, body["tools"][0].get("max_uses", 1000)) if script.searches else 0
