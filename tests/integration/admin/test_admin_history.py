@@ -492,10 +492,6 @@ class InAFlood(HistoryScene):
         self.flood(1_000_000)
 
 
-if __name__ == "__main__":
-    unittest.main()
-
-
 class InTwoRegions(regions_scene.SceneTest):
     def test_a_review_calls_nothing_unused_since_the_other_region_has_its_own_history(self):
         scene = self.make_scene("regions", sites=["a", "b"], level=newest_level(), features=())
@@ -510,3 +506,7 @@ class InTwoRegions(regions_scene.SceneTest):
 
         regions_scene.eventually(lambda: rows().get("site", {}).get("last_used"), "the use is not shown")
         self.assertEqual(rows()["idle"].keys() & {"last_used", "unused_since"}, set())
+
+
+if __name__ == "__main__":
+    unittest.main()
