@@ -57,8 +57,10 @@ if(KITH_UNITY)
   target_compile_options(kith_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
 endif()
 if(KITH_WERROR)
-  # At -Og, g++ 12 takes each std::stop_source for uninitialized. A release build still warns of the rest.
-  target_compile_options(kith_flags INTERFACE -Werror $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
+  # At -Og, g++ 12 takes each std::stop_source for uninitialized, and warns of reads in branches that a short literal
+  # never takes. The preset gcc, which optimizes, still has both warnings as errors.
+  target_compile_options(kith_flags INTERFACE -Werror
+    "$<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized;-Wno-stringop-overread>")
 endif()
 
 if(KITH_PROFILE)
