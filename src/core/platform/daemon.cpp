@@ -30,6 +30,7 @@ constexpr off_t kShownDaemonBytes = 4096;
 
 // It keeps no other descriptor, since a script waits until the command's pipes have closed.
 bool detach_with(int input, int output) {
+  // NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): a bad descriptor makes it return false
   const bool is_detached = ::setsid() >= 0 && ::dup2(input, STDIN_FILENO) >= 0 &&
                            ::dup2(output, STDOUT_FILENO) >= 0 && ::dup2(output, STDERR_FILENO) >= 0;
   ::closefrom(STDERR_FILENO + 1);
@@ -97,6 +98,7 @@ bool Daemon::is_running() {
 
 std::string Daemon::output() const {
   const Fd log(::open(log_.c_str(), O_RDONLY | O_CLOEXEC));
+  // NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): without a log the text is empty
   const off_t from = std::max(log_start_, ::lseek(log.get(), 0, SEEK_END) - kShownDaemonBytes);
   std::string text(kShownDaemonBytes, '\0');
   text.resize(static_cast<size_t>(std::max<ssize_t>(::pread(log.get(), text.data(), text.size(), from), 0)));
