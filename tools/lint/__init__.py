@@ -3,6 +3,6 @@
   files      which files those are
   compiling  the compiler's flags for each C++ file
   tidy       clang-tidy in batches, and the clean results that it remembers
-  syntax     each C++ file alone, for missing includes (a part of ./dev test all)
+  prose      the style of the manual
   dashboard_types  ./dev types: what the dashboard's type check knows of the admin API
 """

@@ -11,9 +11,10 @@ import time
 from typing import Callable
 
 from harness.peers import npm_install
+from harness.shares import Share
 
-from .files import EXEMPT, all_files, ending, exempt_files
-from .gcc import check_syntax
+from . import prose
+from .files import EXEMPT, all_files, changed_since, ending, exempt_files
 from .tidy import Tidy
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -59,6 +60,7 @@ def linters(names: list[str], everything: list[str]) -> dict[str, Check]:
         "eslint": command(eslint, ending(names, *SCRIPTS)),
         "flake8": command(FLAKE8, ending(names, ".py")),
         "shellcheck": command(["shellcheck", "--external-sources"], shell),
+        "prose": lambda: prose.check(everything),
         "compilers": command(["bash"], [name for name in everything if name == "tools/dev/lint.sh"]),
     }
     for project in ending(names, "/tsconfig.json"):
@@ -82,12 +84,29 @@ def run(name: str, check: Check) -> str:
     return f"{name}: {found.strip().partition(os.linesep)[0]}" if found else ""
 
 
+def run_tidy(sources: list[str], chosen: argparse.Namespace) -> str:
+    """An edit of a header can cause a finding in a file that has not changed. Only --all looks for those."""
+    tidy, due = Tidy(BUILD, chosen.analyzer), sources
+    if chosen.share:
+        due = [name for name in due if chosen.share.has(os.path.dirname(name))]
+    if not chosen.all and not chosen.analyzer:
+        for changed in map(changed_since, chosen.passed):
+            due = [name for name in due if changed is None or name in changed]
+        due = [name for name in due if not tidy.has_passed_text(name)]
+    print(f"    clang-tidy checks {len(due)} of {len(sources)} files", flush=True)
+    return "".join(tidy.run(due))
+
+
 def options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="./dev lint", description=__doc__)
     depth = parser.add_mutually_exclusive_group()
-    depth.add_argument("--quick", action="store_true", help="everything but clang-tidy and g++")
-    depth.add_argument("--gcc", action="store_true", help="only the syntax of the program with g++")
+    depth.add_argument("--quick", action="store_true", help="everything but clang-tidy")
+    depth.add_argument("--all", action="store_true", help="clang-tidy also checks the files that have not changed")
     depth.add_argument("--analyzer", action="store_true", help="only clang's static analyzer, which is slow")
+    parser.add_argument("--share", type=Share, metavar="K/N", help="clang-tidy checks only the Kth of N shares")
+    parser.add_argument(
+        "--passed", action="append", default=[], metavar="COMMIT", help="clang-tidy has passed the files of this commit"
+    )
     parser.add_argument("--fix", action="store_true", help="let the formatters rewrite the files")
     parser.add_argument("--results", type=pathlib.Path, help="list the checks that fail there, for ./dev test")
     parser.add_argument("paths", nargs="*", type=pathlib.Path, help="only these files and folders")
@@ -106,7 +125,7 @@ def main() -> int:
     for name in sorted(exempt.intersection(paths)):
         print(f"    skip   {name}: {EXEMPT} lists it")
     outcomes: list[str] = []
-    if not chosen.analyzer and not chosen.gcc:
+    if not chosen.analyzer:
         if ending(names, *SCRIPTS, ".css", "/tsconfig.json"):
             npm_install(HERE)
         for project in ending(names, "/tsconfig.json"):
@@ -116,11 +135,8 @@ def main() -> int:
         for checks in formatters(names, chosen.fix), {**linters(names, everything), "exempt files": stale_exemptions}:
             with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
                 outcomes += pool.map(run, checks, checks.values())
-    if not chosen.quick and not chosen.analyzer:
-        outcomes.append(run("g++", lambda: check_syntax(everything, BUILD)))  # exempt files have to compile too
-    if not chosen.quick and not chosen.gcc:
-        tidy, sources = Tidy(BUILD, chosen.analyzer), ending(names, ".h", ".cpp")
-        outcomes.append(run("clang-tidy", lambda: "".join(tidy.run(sources))))
+    if not chosen.quick:
+        outcomes.append(run("clang-tidy", lambda: run_tidy(ending(names, ".h", ".cpp"), chosen)))
     failed = [{"name": outcome, "verdict": "FAILED", "seconds": 0} for outcome in outcomes if outcome]
     if chosen.results:
         chosen.results.write_text(json.dumps(failed))

@@ -21,6 +21,22 @@ def all_files() -> list[str]:
     return sorted({name for name in names if os.path.isfile(name)})
 
 
+def changed_since(commit: str) -> set[str] | None:
+    """Lists the files that differ from that commit, or returns None if it is no ancestor that this clone has."""
+    ancestry = ["git", "merge-base", "--is-ancestor", commit, "HEAD"]
+    if not pathlib.Path(".git").exists() or subprocess.run(ancestry, capture_output=True).returncode:
+        return None
+    listings = ["diff", "-z", "--name-only", "--no-renames", commit, "--"], [
+        "ls-files",
+        "-z",
+        "-o",
+        "--exclude-standard",
+    ]
+    return {
+        name for words in listings for name in subprocess.check_output(["git", *words], text=True).split("\0") if name
+    }
+
+
 def exempt_files() -> set[str]:
     return {line for line in EXEMPT.read_text().splitlines() if line and not line.startswith("#")}
 

@@ -20,6 +20,11 @@ def file_hash(path: str) -> str:
     return hashlib.sha256(pathlib.Path(path).read_bytes()).hexdigest() if os.path.isfile(path) else ""
 
 
+def text_record(setup: object, name: str) -> pathlib.Path:
+    """Returns the file that exists once this text of the source has passed."""
+    return cache_folder("clean-texts") / digest([setup, name, file_hash(name)])
+
+
 class Memory:
     """Holds the clean results of one tool for one batch of files. `setup` is whatever else decides the result."""
 

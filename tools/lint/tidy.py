@@ -11,13 +11,17 @@ import re
 import subprocess
 
 from .compiling import flags_by_file, joined, relative, units_of
-from .memory import Memory, file_hash
+from .memory import Memory, file_hash, text_record
 
 # Debian's default, version 14, cannot parse the ranges of its own C++ library. Version 22 is the first that skips the
 # declarations of system headers, which were a third of the time.
 CLANG_TIDY = "clang-tidy-22"
 DIAGNOSTIC = re.compile(r"^(?=\S+:\d+:\d+: (?:warning|error): |error: )", re.M)
 COMPILER_ERROR = "[clang-diagnostic-error]"
+# Enums such as rows::Kind hold any byte by design, and the members of tables stand in the order of reading.
+ANALYZER_CHECKS = (
+    "-*,clang-analyzer-*,-clang-analyzer-optin.core.EnumCastOutOfRange,-clang-analyzer-optin.performance.Padding"
+)
 # Tables of keys open the namespace config, which other files must not see.
 KEY_TABLE = re.compile(r"/(keys|check)(_[a-z_]+)?\.cpp$")
 # Each of these defines main() or a fuzz target.
@@ -43,7 +47,7 @@ class Tidy:
         self._flags = flags_by_file(build)
         self._units = units_of(build)
         self._options = ["--quiet", "--config-file=.clang-tidy", "--header-filter=.*"]
-        self._options += ["--checks=-*,clang-analyzer-*"] if analyzer else []
+        self._options += [f"--checks={ANALYZER_CHECKS}"] if analyzer else []
         program = os.path.realpath(f"/usr/bin/{CLANG_TIDY}")
         self._setup = [self._options, [file_hash(path) for path in (program, ".clang-tidy", __file__)]]
 
@@ -51,6 +55,10 @@ class Tidy:
         """The findings in these files, each with its notes."""
         with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
             return [finding for findings in pool.map(self._check, batches(names, self._units)) for finding in findings]
+
+    def has_passed_text(self, name: str) -> bool:
+        """Tells whether the file has passed with its present text, whatever has become of the headers that it reads."""
+        return text_record(self._setup, name).exists()
 
     def _flags_of(self, batch: list[str]) -> list[str]:
         """A header, or a file that this build leaves out, takes the flags of the nearest file that it has."""
@@ -62,12 +70,14 @@ class Tidy:
     def _check(self, batch: list[str]) -> list[str]:
         flags = self._flags_of(batch)
         memory = Memory("clang-tidy", self._setup, batch, flags)
-        if memory.has_passed():
-            return []
-        findings, read = self._check_apart(batch, flags)
-        if not findings:
+        if not memory.has_passed():
+            findings, read = self._check_apart(batch, flags)
+            if findings:
+                return findings
             memory.keep(read)
-        return findings
+        for name in batch:
+            text_record(self._setup, name).touch()
+        return []
 
     def _check_apart(self, batch: list[str], flags: list[str]) -> tuple[list[str], set[str]]:
         """Private names of two files may clash, so a batch that does not compile is checked in halves."""

@@ -7,15 +7,14 @@ import shutil
 import subprocess
 import sys
 
+from harness.process import run_tool
 from harness.testing import ProcessTest
-from harness.tiers import slow
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 CLEAN_CPP = '#include "half.h"\n\ndouble half(Number value) { return value / 2; }\n'
 INTEGER_DIVISION = "#pragma once\nusing Number = int;\n"
 
 
-@slow("needs the linters")
 class Lint(ProcessTest):
     def setUp(self):
         super().setUp()
@@ -75,33 +74,42 @@ class Lint(ProcessTest):
         self.assertEqual(result["verdict"], "FAILED")
         self.assertRegex(result["name"], r"^clang-format: src/spaces.cpp:1:4: error: .*$")
 
-    def test_a_clean_result_holds_in_another_clone_until_an_included_file_changes(self):
-        self.assert_clean()
+    def commit(self):
+        git = ["git", "-C", self.tree, "-c", "user.name=Test", "-c", "user.email=test@example.com"]
+        for words in ["init"], ["add", "src"], ["commit", "-m", "sources"]:
+            run_tool([*git, *words])
+        return run_tool([*git, "rev-parse", "HEAD"]).strip()
+
+    def test_a_clean_result_of_all_files_holds_in_another_clone_until_an_included_file_changes(self):
+        self.assert_clean("--all")
         self.tree = self.tree.rename(self.run_.dir / "clone")
-        self.assert_clean(PATH="/nonexistent")  # where clang-tidy cannot be run
+        self.assert_clean("--all", PATH="/nonexistent")  # where clang-tidy cannot be run
         self.write("src/half.h", INTEGER_DIVISION)
-        self.assert_found(["bugprone-integer-division"])
+        self.assert_found(["bugprone-integer-division"], "--all")
 
-    def test_gcc_checks_the_program_in_its_units_and_spares_no_exempt_file(self):
-        self.write("src/a.cpp", "static int first() { return 1; }\n")
-        self.write("src/b.cpp", "int second() { return first(); }\n")
-        self.write("tools/lint/exempt.txt", "src/b.cpp\n")
-        self.assert_found(["FAILED g++", "src/b.cpp:1:"], "--gcc")
-        self.write("build/files/units.txt", f"{self.tree}/src/a.cpp;{self.tree}/src/b.cpp\n")
-        self.assert_clean("--gcc", "src/b.cpp")
-
-    def test_what_only_clang_compiles_fails_a_whole_lint(self):
-        self.write("src/pointer.cpp", "int* _Nullable pointer = nullptr;\n")
-        self.assert_found(["FAILED g++", "src/pointer.cpp:1:"])
-
-    def test_gcc_checks_only_the_units_that_have_not_passed_in_any_clone(self):
-        self.write("src/other.cpp", "int other() { return 1; }\n")
-        self.assertIn("checked 2 of 2 units", self.lint("--gcc")[1])
-        self.tree = self.tree.rename(self.run_.dir / "clone")
-        self.assertIn("checked 0 of 2 units", self.lint("--gcc")[1])
-        self.write("src/half.h", "#pragma once\n")
+    def test_clang_tidy_checks_a_file_again_only_when_its_own_text_has_changed(self):
+        self.assertIn("checks 2 of 2 files", self.lint()[1])
+        self.assertIn("checks 0 of 2 files", self.lint()[1])
+        self.write("src/half.h", INTEGER_DIVISION)
+        status, output = self.lint()
+        self.assertEqual((status, "checks 1 of 2 files" in output), (0, True), output)
+        self.write("src/half.cpp", CLEAN_CPP.replace("value", "number"))
         for _ in range(2):  # a failure is not remembered
-            self.assert_found(["checked 1 of 2 units", "FAILED g++"], "--gcc")
+            self.assert_found(["checks 1 of 2 files", "bugprone-integer-division"])
+
+    def test_without_a_record_clang_tidy_checks_what_differs_from_the_commits_that_have_passed(self):
+        self.write("src/half.h", INTEGER_DIVISION)
+        release = self.commit()
+        self.assert_clean("--passed", release, "--passed", "")
+        self.assert_found(["bugprone-integer-division"], "--passed", release, "--all")
+        self.assert_found(["checks 2 of 2 files"], "--passed", "0123456789ab")
+        self.write("src/new.cpp", "double third(int value) { return value / 3; }\n")
+        self.assert_found(["checks 1 of 3 files", "src/new.cpp:1:"], "--passed", release)
+        self.assert_clean("--passed", release, "--passed", self.commit())
+
+    def test_a_folder_is_in_one_share(self):
+        self.write("src/half.h", INTEGER_DIVISION)
+        self.assertCountEqual([self.lint("--share", share)[0] for share in ("1/2", "2/2")], [0, 1])
 
     def test_private_names_of_two_files_may_be_the_same(self):
         for name in "ab":
