@@ -16,7 +16,7 @@ endif()
 enable_testing()
 
 # The layers from the lowest up, and their rooms in the order to read them. A room's headers are reachable only through
-# a link to it, so a wrong #include does not build. tests/integration/dev/test_layers.py checks the links' direction.
+# a link to it, so a wrong #include does not build. tests/integration/layout/test_layers.py checks the links' direction.
 kith_layer(core base crypto runtime config metrics part platform)
 kith_layer(network net http resp telemetry)
 kith_layer(clustering membership lease once mesh replication journal store rows state metering cluster redis)

@@ -9,16 +9,12 @@ set(kith_headers_base
   thread tuple unordered_map unordered_set utility variant vector boost/json/serialize.hpp boost/json/value.hpp
   base/result.h)
 set(kith_headers_http ${kith_headers_base} runtime/ports.h http/exchange.h)
-set(kith_headers_gateway ${kith_headers_http})
-# ./dev test upgrade builds the releases 0.1.0 and 0.2.0 with this file too, and they lack some of these headers.
-if(EXISTS ${CMAKE_SOURCE_DIR}/cmake/Units.cmake)
-  # No header with a block of the configuration belongs here: each new key would rebuild all targets above the gateway.
-  list(APPEND kith_headers_gateway base/json.h base/log.h base/utf8.h config/schema.h gateway/answers.h gateway/context.h
-       gateway/mode.h http/client/client.h identity/connector.h metrics/cells.h net/stream_server.h runtime/scope.h
-       runtime/sync.h state/session_store.h state/stores.h)
-  set(kith_headers_admin ${kith_headers_gateway} admin/control_plane.h admin/extension.h gateway/gateway.h
-      gateway/token_issuer.h identity/users.h)
-endif()
+# No header with a block of the configuration belongs here: each new key would rebuild all targets above the gateway.
+set(kith_headers_gateway ${kith_headers_http} base/json.h base/log.h base/utf8.h config/schema.h gateway/answers.h
+    gateway/context.h gateway/mode.h http/client/client.h identity/connector.h metrics/cells.h net/stream_server.h
+    runtime/scope.h runtime/sync.h state/session_store.h state/stores.h)
+set(kith_headers_admin ${kith_headers_gateway} admin/control_plane.h admin/extension.h gateway/gateway.h
+    gateway/token_issuer.h identity/users.h)
 # CMake also names the header itself, in a form whose absolute path ccache hashes: another clone would miss the cache.
 if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
   set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -include-pch -Xclang <PCH_FILE>)

@@ -65,7 +65,7 @@ function(kith_test name)
   add_executable(${name} ${sources})
   target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR}/tests)
   target_link_libraries(${name} PRIVATE ${rooms} ${ARG_LIBS} kith_no_dashboard kith_flags GTest::gmock GTest::gtest_main)
-  # A scenario's pass is cached by the program's bytes, so it must neither read the tree nor hold the tree's path.
+  # A scenario follows from its seed alone, so it does not learn where the tree is.
   if(NOT ARG_LABEL STREQUAL scenario)
     target_link_libraries(${name} PRIVATE kith_tests_folder)
   elseif(KITH_PLAIN_SCENARIOS)

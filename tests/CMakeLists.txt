@@ -45,7 +45,7 @@ if(NOT TARGET kith_mode_llm)
   list(FILTER copy_sources EXCLUDE REGEX "/llm_[^/]*$")
 endif()
 kith_test(copy_scenarios ROOMS sim app modes SOURCES ${copy_sources} LABEL scenario TIMEOUT 3600)
-# These read recorded files, so their pass cannot be cached as a scenario's is.
+# These read recorded files, which a scenario may not.
 file(GLOB vector_sources CONFIGURE_DEPENDS scenario/*_vectors_test.cpp)
 kith_test(service_vector_tests ROOMS sim cluster redis SOURCES ${vector_sources})
 file(GLOB sources CONFIGURE_DEPENDS scenario/*.cpp)

@@ -21,7 +21,7 @@ jobs:
       image: debian:12
       # The tests make network namespaces and use io_uring. Without an init, nobody reaps the nodes that they orphan.
       options: --privileged --init
-    timeout-minutes: 240
+    timeout-minutes: 90
     env:
       CACHES: |
         ~/.cache/ccache
@@ -30,7 +30,7 @@ jobs:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git zstd
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # the history says which rooms have changed
+          fetch-depth: 0 # the history says which files have changed since the linter and the tools last passed
           persist-credentials: false
       - uses: actions/cache/restore@v4
         with:

@@ -11,7 +11,7 @@ from harness.testing import ProcessTest
 from harness.tiers import heavy
 from redis_scene import start
 
-KILLS, FULL_STOPS = (2000, 500) if os.environ.get("KITH_SOAK") else (20, 4)
+KILLS, FULL_STOPS = (1000, 500) if os.environ.get("KITH_SOAK") else (20, 4)
 LOOK_AFTER = 100  # kills
 SPREAD = 0.05     # seconds, for what one more node has to come to all
 

@@ -94,7 +94,7 @@ TEST(MembershipAtRandom, KillsNobodyWhoIsWellAndComesBackToOneView) {
       1, full_size() ? 1 : 50);
   std::cout << describe(coverage);
   if (std::getenv("KITH_SIM_SEED") != nullptr || HasFailure()) return;
-  // The rarest fault is in one of about 70 small worlds. The fixed seeds of ./dev test slow make 350.
+  // The rarest fault is in one of about 70 small worlds. The seeds of ./dev test sanitizers make 500.
   if (!full_size() && worlds < 300) return;
   for (size_t i = 0; i < coverage.size(); ++i)
     EXPECT_GT(coverage[i], 0u) << "no seed had a " << to_string(static_cast<Fault>(i));

@@ -1,8 +1,6 @@
 // Runs a scenario for many seeds: KITH_SIM_SEEDS of them (default 200), or KITH_SIM_SEED alone. The
 // first seed that fails ends the test and is named with the command that replays it.
 //
-// With KITH_SIM_AFTER=N the seeds are those that follow a run of N seeds, and each scenario gets at least one.
-//
 // Where KITH_SIM_SHARDS processes share the seeds, this is number KITH_SIM_SHARD of them, from 0. A scenario
 // may be larger for each hundredth seed, so they are not dealt out in turn but scattered. KITH_SIM_FULL=1
 // (set by ./dev sim) asks for the full size of the large scenarios.
@@ -63,12 +61,9 @@ class Progress {
 inline void for_each_seed(const std::function<void(uint64_t)>& scenario, uint64_t share = 1,
                           uint64_t times = 1) {
   uint64_t first = number_from_environment("KITH_SIM_SEED", 0);
-  const auto scaled = [&](uint64_t seeds) { return std::max<uint64_t>(seeds * times / share, 1); };
-  const uint64_t after = number_from_environment("KITH_SIM_AFTER", 0);
-  const uint64_t before = after == 0 ? 0 : scaled(after);
-  const uint64_t end = scaled(after + number_from_environment("KITH_SIM_SEEDS", 200));
-  const uint64_t count = first != 0 ? 1 : std::max<uint64_t>(end - before, 1);
-  if (first == 0) first = before + 1;
+  const uint64_t seeds = number_from_environment("KITH_SIM_SEEDS", 200) * times / share;
+  const uint64_t count = first != 0 ? 1 : std::max<uint64_t>(seeds, 1);
+  if (first == 0) first = 1;
   constexpr uint64_t kGolden = 0x9E3779B97F4A7C15;  // Knuth's multiplicative hash
   Progress progress(count);
   for (uint64_t done = 0; done < count; ++done) {

@@ -4,7 +4,9 @@
 # The same compile in another clone is a hit in the compiler cache.
 export CCACHE_BASEDIR="$root" CCACHE_NOHASHDIR=1
 
-# What stands before a long command: nothing, or idle.py in the parts of ./dev test that run beside others.
+# The last release, from which a cluster is upgraded node by node.
+previous_release=d14315555
+# What stands before a long command: nothing, or idle.py in the steps of ./dev test that run beside others.
 priority=()
 # The files that are compiled alone and not in their large units, divided by semicolons (cmake/Units.cmake).
 edited_files=""
@@ -67,19 +69,29 @@ build_preset() {
 }
 
 # build_tuned TARGET...: as the packages are built (docs/decisions/0044-builds.md). No two training runs count alike,
-# and new counts compile everything again, so a profile lasts until the program or the workload changes.
+# and new counts compile everything again, so a profile lasts until the program or the workload changes. With
+# KITH_KEEP_PROFILE set, the machine's last profile serves however old it is.
 build_tuned() {
-  local profile=build/training/kith.profdata
+  local profile=build/training/kith.profdata kept="${XDG_CACHE_HOME:-$HOME/.cache}/kith/kith.profdata"
   need_packages "to tune the program" "${tuning_packages[@]}"
-  KITH_COMMIT=training build_preset training kith || return
-  if [[ build/training/kith -nt "$profile" || tools/package/training.py -nt "$profile" ]]; then
-    say "training"
-    rm -rf build/training/counts
-    PYTHONPATH=tools python3 -m harness.loopback python3 -m package.training build/training/kith || return
-    # Without --sparse, code that the workload misses would be optimized for size.
-    llvm-profdata-19 merge --sparse -o "$profile" build/training/counts || return
+  mkdir -p "${profile%/*}" "${kept%/*}"
+  if [[ -z "${KITH_KEEP_PROFILE:-}" || ! -f "$kept" ]]; then
+    train "$profile" && cp -p "$profile" "$kept" || return
+  elif [[ ! -f "$profile" ]]; then
+    cp -p "$kept" "$profile" || return
   fi
   build_ordered tuned "$@"
+}
+
+# train PROFILE
+train() {
+  KITH_COMMIT=training build_preset training kith || return
+  [[ build/training/kith -nt "$1" || tools/package/training.py -nt "$1" ]] || return 0
+  say "training"
+  rm -rf build/training/counts
+  PYTHONPATH=tools python3 -m harness.loopback python3 -m package.training build/training/kith || return
+  # Without --sparse, code that the workload misses would be optimized for size.
+  llvm-profdata-19 merge --sparse -o "$1" build/training/counts
 }
 
 # build_ordered PRESET TARGET...: the first link shows which functions there are, and the second puts them in order.
@@ -112,18 +124,22 @@ condense() {
   done
 }
 
-# build_released COMMIT: the program of that commit, as build/released/COMMIT/build/quick/kith. Its own sources and
-# CMake files, built in the way of today's preset `quick`.
-build_released() {
-  local commit="$1" folder="$root/build/released/$1"
-  [[ -x "$folder/build/quick/kith" ]] && return
-  git cat-file -e "$commit^{commit}" 2>/dev/null ||
-    die "this clone lacks the commit $commit: run git fetch --unshallow, or name its program (tests/upgrade/README.md)"
-  rm -rf "$folder"
-  mkdir -p "$folder"
-  git archive "$commit" | tar -x -C "$folder" --exclude=fuzz/corpus || return
-  cp CMakePresets.json "$folder" || return
-  [[ -f "$folder/cmake/Precompile.cmake" ]] || echo "include(\"$root/cmake/Precompile.cmake\")" >>"$folder/CMakeLists.txt"
-  say "the release at $commit"
-  (cd "$folder" && CCACHE_BASEDIR="$folder" KITH_COMMIT="$commit" CXXFLAGS=-w build_preset quick kith)
+# Exports KITH_PREVIOUS_BIN, the program of the last release. Unless the variable names one, it is built from that
+# commit's sources by their preset `quick`.
+need_previous() {
+  local folder="$root/build/released/$previous_release"
+  local program="${KITH_PREVIOUS_BIN:-$folder/build/quick/kith}"
+  if [[ -z "${KITH_PREVIOUS_BIN:-}" && ! -x "$program" ]]; then
+    git cat-file -e "$previous_release^{commit}" 2>/dev/null ||
+      die "this clone lacks the commit $previous_release: run git fetch --unshallow, or set KITH_PREVIOUS_BIN"
+    need_packages "to build" "${build_packages[@]}"
+    rm -rf "$folder"
+    mkdir -p "$folder"
+    git archive "$previous_release" | tar -x -C "$folder" --exclude=fuzz/corpus --exclude=tests || return
+    say "the release at $previous_release"
+    (cd "$folder" && CCACHE_BASEDIR="$folder" KITH_COMMIT="$previous_release" build_preset quick kith) || return
+  fi
+  [[ -f "$program" && -x "$program" ]] || die "KITH_PREVIOUS_BIN is not a program: $program"
+  KITH_PREVIOUS_BIN="$(realpath "$program")"
+  export KITH_PREVIOUS_BIN
 }

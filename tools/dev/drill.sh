@@ -1,8 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# ./dev drill, and its part of ./dev test all. The drill itself is tools/drill.
-
-# The variable that names the program of the previous release. Its commit is in released_commits.
-drill_previous=KITH_0_5_0_BIN
+# ./dev drill. The drill itself is tools/drill.
 
 drill() { PYTHONPATH=tools "$python" -m drill "$@"; }
 
@@ -14,7 +11,7 @@ need_drill_packages() {
 need_quick_build() { need_packages "to build" "${build_packages[@]}"; }
 
 cmd_drill() {
-  local options=() previous="${!drill_previous:-}" commit="${released_commits[$drill_previous]}"
+  local options=()
   if [[ " $* " =~ \ (--help|-h|--acts)\  ]]; then
     drill "${BASH_REMATCH[1]}"
     return
@@ -29,21 +26,10 @@ cmd_drill() {
     options+=(--bin build/quick/kith)
   fi
   if [[ ! " $* " =~ \ --previous[\ =] ]]; then
-    if [[ -z "$previous" ]]; then
-      need_quick_build && build_released "$commit" || return
-      previous="build/released/$commit/build/quick/kith"
-    fi
-    options+=(--previous "$previous")
+    need_previous || return
+    options+=(--previous "$KITH_PREVIOUS_BIN")
   fi
   drill "${options[@]}" "$@"
-}
-
-# Each known fault has to show in its story still, and random stories have to find no other.
-part_drill() {
-  local status=0
-  cmd_drill --known || status=1
-  cmd_drill --minutes 10 || status=1
-  return "$status"
 }
 
 # drill_plants WORD: each patch goes into a copy of the working tree. Its second line names the parts of the stories.

@@ -62,7 +62,7 @@ class Ports:
         """The first of so many in a row."""
         firsts = range(self.first, self.end - count + 1)
         with self._lock:
-            for port in random.sample(firsts, min(200, len(firsts))):
+            for port in random.SystemRandom().sample(firsts, min(200, len(firsts))):
                 row = range(port, port + count)
                 if self._given.isdisjoint(row) and all(map(self._is_free, row)):
                     self._given.update(row)

@@ -1,6 +1,7 @@
-"""Which tier a test with real processes belongs to.
+"""Whether a test with real processes runs in every `./dev test`, or in a part of the rotation.
 
-Tests outside tests/e2e run in every `./dev test`, unless they are marked or their class is in tests/long.txt.
+Tests outside tests/e2e do the first, unless they are marked or their class is in tests/long.txt. Those of the tools, in
+tests/integration/dev, do so only while the tools have changed.
 """
 
 import functools
@@ -23,7 +24,7 @@ def _marker(tier: str, why: str) -> Callable[[Marked], Marked]:
 
 
 def slow(why: str) -> Callable[[Marked], Marked]:
-    """Marks a test or a class for `./dev test slow`, which CI runs too. All of tests/e2e belongs there without a mark.
+    """Marks a test or a class for `./dev test slow`. All of tests/e2e is slow without a mark, and runs in `browsers`.
 
     For tests that drive other people's programs, and single ones that take long.
     """
@@ -31,7 +32,7 @@ def slow(why: str) -> Callable[[Marked], Marked]:
 
 
 def heavy(why: str) -> Callable[[Marked], Marked]:
-    """Marks a test or a class for `./dev test all`, where it runs on the packages' program with nothing beside it.
+    """Marks a test or a class for `./dev test heavy`, where it runs on the packages' program with nothing beside it.
 
     For tests of load, memory and timing, very long ones, and those whose peer comes from conda-forge.
     """
@@ -45,8 +46,10 @@ def long_classes() -> frozenset[tuple[pathlib.Path, str]]:
 
 
 def tier_of(file: pathlib.Path, case: type, method: str) -> str:
-    """The tier "heavy" or "slow", or "" for the first."""
+    """Returns the mark "heavy", "slow" or "tools", or "" for a test that always runs."""
     for tier in "heavy", "slow":
         if any(hasattr(marked, f"{tier}_because") for marked in (case, getattr(case, method))):
             return tier
-    return "slow" if file.parent.name == "e2e" or (file.resolve(), case.__name__) in long_classes() else ""
+    if file.parent.name == "e2e" or (file.resolve(), case.__name__) in long_classes():
+        return "slow"
+    return "tools" if file.parent.name == "dev" else ""

@@ -1,33 +1,24 @@
 """Which tests run, in which order, and which stay together on one worker."""
 
-import functools
 import pathlib
 import random
 import re
 import unittest
-import zlib
 
 import pytest
 
 from harness import tiers
 from harness.rooms import is_of_room
+from harness.shares import Share
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 HEAVY_TIMEOUT_SECONDS = 3600
-SHARE = re.compile(r"([1-9]\d*)/([1-9]\d*)")
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     group = parser.getgroup("kith")
     group.addoption("--room", help="only the files of this room (its folder, and tests/rooms.txt)")
-    group.addoption(
-        "--sanitize",
-        type=lambda text: text.split(",") if text else [],
-        default=[],
-        metavar="ROOM,K/N",
-        help="mark as sanitized the tests of these rooms, and the Kth of N equal shares of all tests",
-    )
-    group.addoption("--sanitize-limit", type=int, metavar="N", help="the rooms add at most N tests to the share")
+    group.addoption("--share", type=Share, metavar="K/N", help="only the Kth of N shares of the tests")
     group.addoption("--shuffle", type=int, metavar="SEED", help="a random order, also within each class")
 
 
@@ -65,31 +56,6 @@ def mark_tier(item: pytest.Function) -> None:
         item.add_marker(pytest.mark.timeout(HEAVY_TIMEOUT_SECONDS))
 
 
-def is_in_share(name: str, choice: str) -> bool:
-    share = SHARE.fullmatch(choice)
-    return share is not None and zlib.crc32(name.encode()) % int(share[2]) == int(share[1]) - 1
-
-
-@functools.cache
-def is_in_room(file: pathlib.Path, room: str) -> bool:
-    return is_of_room(file, room, tiers.TESTS)
-
-
-def sanitized_groups(by_name: dict[str, list[pytest.Function]], choices: list[str], limit: int | None) -> set[str]:
-    """The tests that share nodes have one name, and would otherwise start twice. Another share draws other tests."""
-    chosen = {name for name in by_name if any(is_in_share(name, choice) for choice in choices)}
-    rooms = [choice for choice in choices if not SHARE.fullmatch(choice)]
-    further = sorted(
-        name for name in by_name.keys() - chosen if any(is_in_room(by_name[name][0].path, r) for r in rooms)
-    )
-    random.Random(",".join(choices)).shuffle(further)
-    for name in further:
-        if limit is None or len(by_name[name]) <= limit:
-            chosen.add(name)
-            limit = limit and limit - len(by_name[name])
-    return chosen
-
-
 # First, because -m reads the tiers' marks and xdist reads the groups. Each worker has to arrive at the same order.
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Function]) -> None:
@@ -101,9 +67,8 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Func
             name = name.rpartition("::")[0]
             item.add_marker(pytest.mark.xdist_group(name))
         by_name.setdefault(name, []).append(item)
-    for name in sanitized_groups(by_name, config.getoption("sanitize"), config.getoption("sanitize_limit")):
-        for item in by_name[name]:
-            item.add_marker("sanitized")
+    if share := config.getoption("share"):
+        by_name = {name: group for name, group in by_name.items() if share.has(name)}
     groups = list(by_name.values())
     if (seed := config.getoption("shuffle")) is not None:
         random.Random(seed).shuffle(groups)

@@ -1,7 +1,8 @@
-"""What a process test starts with: the program, a network with loopback alone, ports, keys and npm folders."""
+"""What a process test starts with: the program, a network with loopback alone, ports, keys, a seed and npm folders."""
 
 import os
 import pathlib
+import random
 
 import pytest
 
@@ -57,6 +58,12 @@ def pytest_collection_finish(session: pytest.Session) -> None:
             peers.npm_install(folder)
         except process.Failure as problem:
             os.write(2, f"{problem}\nthe tests that need {folder} will fail\n".encode())
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item: pytest.Function) -> None:
+    # A test draws the same on every machine, and again when it runs alone. The soak is there to try something new.
+    random.seed(None if os.environ.get("KITH_SOAK") else item.nodeid.partition("@")[0])
 
 
 @pytest.hookimpl(trylast=True)

@@ -1,6 +1,5 @@
-"""How ./dev runs its parts and rounds, with a script in place of pytest and without a build."""
+"""How ./dev runs its steps and rounds, with a script in place of pytest and without a build."""
 
-import json
 import pathlib
 import shlex
 import signal
@@ -12,7 +11,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 HEAD = """set -euo pipefail
 root="$1" python="$1/pytest"
 for name in packages tests shuffle; do source "tools/dev/$name.sh"; done
-for name in need_packages need_slow_peers build_preset; do eval "$name() { :; }"; done
+for name in need_packages need_slow_peers need_linters build_preset; do eval "$name() { :; }"; done
 """
 
 
@@ -23,7 +22,7 @@ class Rounds(ProcessTest):
         return subprocess.run(command, cwd=ROOT, stdout=subprocess.PIPE, text=True, start_new_session=True)
 
     def test_ctrl_c_ends_the_whole_command(self):
-        for commands in "cmd_shuffle --load 0", "prepare_results all; run_beside slow '' || true; run_part slow":
+        for commands in "cmd_shuffle --load 0", "prepare_results all; run_beside edited '' || true; run_step edited":
             with self.subTest(commands):
                 done = self.dev(commands, "trap 'exit 2' INT; echo began; kill -INT 0")
                 self.assertEqual((done.returncode, done.stdout.count("began")), (-signal.SIGINT, 1))
@@ -36,15 +35,3 @@ class Rounds(ProcessTest):
         given = "--rounds 1 --seed 7 --load 0 -k 'one or two' tests/integration"
         printed = self.dev(f"cmd_shuffle {given}", "").stdout.splitlines()[0].partition("./dev shuffle ")[2]
         self.assertEqual(shlex.split(printed), shlex.split(given))
-
-    def test_the_new_seeds_follow_from_the_code_that_the_scenarios_run(self):
-        def after(files, variables=""):
-            self.run_.path("tree.txt", json.dumps(files))
-            stand_ins = """say() { :; }; run_scenarios() { :; }; run_ctest() { echo "$KITH_SIM_AFTER"; }"""
-            commands = f"""{stand_ins}; unset KITH_SIM_AFTER; results="$root"; {variables} part_seeds"""
-            return int(self.dev(commands, "").stdout)
-
-        tree = dict.fromkeys(("src/a.cpp", "sim/b.cpp", "tests/scenario/c.cpp", "tests/failures/d.cpp"), "old")
-        self.assertEqual(after({"README.md": "new", **tree}), after(tree))
-        self.assertEqual(len({after(tree), *(after({**tree, name: "new"}) for name in tree)}), 5)
-        self.assertEqual(after(tree, "KITH_SIM_AFTER=77"), 77)

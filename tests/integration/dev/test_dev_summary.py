@@ -21,7 +21,7 @@ REPORT = f"""<testsuites><testsuite>
 
 class Summary(ProcessTest):
     def failures(self) -> list[str]:
-        self.run_.path("parts.txt", "part 1 1\n")
+        self.run_.path("steps.txt", "part 1 1\n")
         done = subprocess.run(
             [sys.executable, DEV / "summary.py", self.run_.dir, "1", "0"], stdout=subprocess.PIPE, text=True
         )
@@ -31,7 +31,7 @@ class Summary(ProcessTest):
     def failures_after(self, output: str) -> list[str]:
         self.run_.path("output", output)
         self.run_.path("CTestTestfile.cmake", 'add_test(scenario.some sh -c "cat output; exit 1")\n')
-        count = f"{sys.executable} {DEV}/count_gtest.py ctest.xml . part.tests.json"
+        count = f"PYTHONPATH={DEV.parent} {sys.executable} {DEV}/count_gtest.py . ctest.xml . part.tests.json"
         run_tool(["sh", "-c", f"cd {self.run_.dir}; ctest --output-junit ctest.xml; ! {count}"])
         return self.failures()
 

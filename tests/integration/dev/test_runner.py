@@ -6,16 +6,11 @@ import pathlib
 import signal
 import subprocess
 import textwrap
-import unittest
 
-from harness import tiers
 from harness.process import wait_until
-from harness.rooms import is_of_room, room_folders
 from harness.testing import ProcessTest, program
-from harness.tiers import slow
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-IN_ROOMS = list(ROOT.glob("tests/integration/*/test_*.py"))
 HEAD = """
 import os, pathlib, signal, time, unittest
 from harness import process
@@ -45,7 +40,6 @@ def is_running(pid):
         return False
 
 
-@slow("starts pytest a dozen times")
 class Runner(ProcessTest):
     def start(self, tests, *options):
         file = self.run_.path("test_small.py", HEAD + textwrap.dedent(tests))
@@ -191,17 +185,19 @@ class Runner(ProcessTest):
         self.assertIn("Timeout >600", self.output.read_text())
         self.assertEqual([is_running(pid) for pid, in self.notes()], [False, False])
 
-    def test_a_test_whose_worker_dies_fails_and_is_not_run_again(self):
+    def test_a_test_whose_worker_dies_fails_and_so_do_the_tests_that_never_ran(self):
         verdicts = self.verdicts(
             """
             class Fatal(unittest.TestCase):
                 def test_dies(self):
                     note("ran")
                     os.kill(os.getpid(), signal.SIGKILL)
+                def test_later(self): pass
             """,
-            "-n2",
+            "-n1",
         )
-        self.assertEqual((verdicts, self.notes()), ({"dies": "FAILED"}, [["ran"]]))
+        self.assertEqual(verdicts, {"dies": "FAILED", "the run ended before 1 of its tests": "FAILED"})
+        self.assertEqual(self.notes(), [["ran"]])
 
     def test_a_signal_ends_the_run_with_its_nodes(self):
         for options in [], ["-n1"]:
@@ -274,7 +270,7 @@ class Runner(ProcessTest):
         for marks, names in chosen.items():
             self.assertEqual(list(self.verdicts(tests, "-m", marks)), names)
 
-    def test_the_shares_for_the_sanitizers_hold_each_test_once_and_keep_a_class_that_shares_nodes_whole(self):
+    def test_the_shares_hold_each_test_once_and_keep_a_class_that_shares_nodes_whole(self):
         tests = """
             class Together(Shared):
                 prepare = classmethod(id)
@@ -283,45 +279,20 @@ class Runner(ProcessTest):
             class Apart(unittest.TestCase):
                 locals().update({f"test_{number}": lambda self: None for number in range(20)})
             """
-        shares = [list(self.verdicts(tests, "-m", "sanitized", f"--sanitize={share}")) for share in ("1/2", "2/2")]
+        shares = [list(self.verdicts(tests, f"--share={share}")) for share in ("1/2", "2/2")]
         self.assertCountEqual(shares[0] + shares[1], ["one", "two", *map(str, range(20))])
+        self.assertTrue(all(shares))
         self.assertEqual("one" in shares[0], "two" in shares[0])
-        self.assertEqual(len(self.verdicts(tests, "-m", "sanitized", "--sanitize=small,1/2")), 22, "by its room")
-        limited = self.verdicts(tests, "-m", "sanitized", "--sanitize=small,1/2", "--sanitize-limit=3")
-        self.assertEqual((len(limited), limited.keys() >= set(shares[0])), (len(shares[0]) + 3, True))
 
-
-class LongClasses(unittest.TestCase):
-    def test_each_listed_class_exists_and_is_of_the_second_tier(self):
-        self.assertTrue(tiers.long_classes())
-        for file, name in tiers.long_classes():
-            self.assertRegex(file.read_text(), rf"(?m)^class {name}\(", f"tests/long.txt: {file.name} has no {name}")
-            self.assertEqual(tiers.tier_of(file, type(name, (), {"test": None}), "test"), "slow")
-            self.assertEqual(tiers.tier_of(file, type("Unlisted", (), {"test": None}), "test"), "")
-
-
-class Rooms(unittest.TestCase):
-    def test_each_listed_room_and_file_exists(self):
-        rows = [line.split() for line in (ROOT / "tests/rooms.txt").read_text().splitlines() if line[0] != "#"]
-        rooms = {path.name for path in ROOT.glob("src/*/*")}
-        files = {path.stem.removeprefix("test_") for path in [*ROOT.glob("tests/*/test_*.py"), *IN_ROOMS]}
-        self.assertEqual({row[0] for row in rows} - rooms, set())
-        self.assertEqual({name for row in rows for name in row[1:]} - files, set())
-
-    def test_each_folder_is_of_a_room_or_of_the_tools_the_docs_or_the_packages(self):
-        rooms = {path.name for path in ROOT.glob("src/*/*")}
-        self.assertEqual({file.parent.name for file in IN_ROOMS} - rooms, {"dev", "docs", "packaging"})
-
-    def test_a_file_is_of_its_folders_room_whatever_its_name(self):
-        file = tiers.TESTS / "integration/llm/test_mcp_example.py"
-        self.assertEqual([is_of_room(file, room, tiers.TESTS) for room in ("llm", "mcp")], [True, False])
-
-    def test_only_the_files_of_the_first_release_are_outside_the_folders(self):
-        first = (ROOT / "tools/lint/exempt.txt").read_text().split()
-        loose = {str(file.relative_to(ROOT)) for file in ROOT.glob("tests/integration/*.py")}
-        self.assertEqual(loose - set(first), set(), "these belong into tests/integration/ROOM")
-
-    def test_no_two_folders_have_a_module_of_the_same_name(self):
-        names = [file.name for folder in room_folders(tiers.TESTS) for file in folder.glob("*.py")]
-        names += [file.name for file in ROOT.glob("tests/integration/*.py")]
-        self.assertEqual({name for name in names if names.count(name) > 1}, set())
+    def test_a_test_draws_the_same_numbers_beside_others_and_alone(self):
+        tests = """
+            import random
+            class Draws(ProcessTest):
+                def test_a(self): note("a", self.run_.ports.next() and random.random())
+                def test_b(self): note("b", random.random())
+            """
+        self.verdicts(tests, "-n1")
+        together = dict(self.notes())
+        self.verdicts(tests, "-k", "test_b")
+        self.assertEqual(self.notes(), [["b", together["b"]]])
+        self.assertNotEqual(together["a"], together["b"])
