@@ -4,17 +4,18 @@ import json
 import ssl
 
 import scene_0_2_0
+from archives import Fixture
 from harness import front, oidc, process
 from harness.acme import DOMAINS, Pebble
 from harness.admin import MASTER_KEY
 from harness.model_gateway import simple_request
 from harness.model_provider import API_KEY
-from scene_0_2_0 import HERE, join
+from scene_0_2_0 import join
 from use_0_2_0 import register_client
 
 
 class Scene(scene_0_2_0.Scene):
-    variable, commit, state = "KITH_0_3_0_BIN", "8335f0d5", ("data",)
+    state = ("data",)
 
     def __init__(self, begins=None):
         """These were recorded by the real clock, which the ACME authority has too."""
@@ -52,7 +53,7 @@ class Node(scene_0_2_0.Node):
 class Alone(Scene):
     """A node without a cluster, with a certificate by ACME."""
 
-    fixture, origin = HERE / "0.3.0/alone", "https://localhost:8080"
+    fixture, origin = Fixture("0.3.0/alone"), "https://localhost:8080"
 
     def resume(self, program):
         front.certificate(self.run, "pebble", "localhost")
@@ -72,7 +73,7 @@ class Alone(Scene):
 class Unjournaled(Scene):
     """The `cluster` block. Its second member has left."""
 
-    fixture = HERE / "0.3.0/unjournaled"
+    fixture = Fixture("0.3.0/unjournaled")
 
     def prepare(self, program):
         node = self.node(program).start()

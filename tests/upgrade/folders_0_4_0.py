@@ -5,9 +5,10 @@ import sqlite3
 
 import folders_0_3_0
 import scene_0_4_0
+from archives import Fixture
 from harness.admin import MASTER_KEY
 from harness.process import wait_until
-from scene_0_2_0 import HERE, join
+from scene_0_2_0 import join
 from use_0_2_0 import succeeded
 
 
@@ -25,7 +26,7 @@ class Node(scene_0_4_0.Roster, folders_0_3_0.Node):
         return count
 
 
-class AtLevel04(scene_0_4_0.OfTheRelease):
+class AtLevel04(scene_0_4_0.WithOneHash):
     """For a scene of folders_0_3_0."""
 
     level = "0.4"
@@ -36,13 +37,13 @@ class AtLevel04(scene_0_4_0.OfTheRelease):
 
 
 class Alone(AtLevel04, folders_0_3_0.Alone):
-    fixture, configuration = HERE / "0.4.0/alone", folders_0_3_0.Alone.configuration
+    fixture, configuration = Fixture("0.4.0/alone"), folders_0_3_0.Alone.configuration
 
 
 class Bereft(AtLevel04, folders_0_3_0.Unjournaled):
     """The `cluster` block. Its second member has served a call and has crashed."""
 
-    fixture, configuration = HERE / "0.4.0/bereft", folders_0_3_0.Unjournaled.configuration
+    fixture, configuration = Fixture("0.4.0/bereft"), folders_0_3_0.Unjournaled.configuration
 
     def prepare(self, program):
         node = self.node(program).start()

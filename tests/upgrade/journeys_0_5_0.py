@@ -1,4 +1,4 @@
-"""Nodes whose files `kith init` and `kith join` of release 0.5.0 have written, and their clients.
+"""Nodes whose files `kith init` and `kith join` of a release since 0.5.0 have written, and their clients.
 
 The ports in kith.yaml become variables before the first start, because a stored revision cannot be edited afterwards.
 """
@@ -16,7 +16,7 @@ from harness.cluster import PASSWORD
 from harness.factors import FactorBrowser
 from harness.mcp_server import MODERN
 from harness.model_gateway import simple_request
-from harness.process import Failure, inherited_environment, wait_until
+from harness.process import Failure, inherited_environment, run_tool, wait_until
 from harness.testing import seen_headers
 from scene_0_2_0 import OPENED_AT, ORIGIN, RECORDED_AT
 from scene_0_4_0 import Roster
@@ -24,7 +24,7 @@ from use_0_2_0 import reports
 
 CLUSTER_FILE = "kith.cluster.yaml"
 PORT = re.compile(r"(?:(?<=127\.0\.0\.1:)|(?<=localhost:)|(?<=/tcp/))\d{5}\b")
-HOSTS = {name: f"http://{name}.localhost:8080" for name in ("wiki", "ci", "chat", "shop")}
+HOSTS = {name: f"http://{name}.localhost:8080" for name in ("wiki", "ci", "chat", "shop", "files", "edited", "stored")}
 
 
 def leaves(value, at=""):
@@ -65,8 +65,11 @@ class Site(Roster, journey_files.JourneyNode):
         incoming.replace(self.kith)
         return self
 
-    def runs(self, program):
-        return pathlib.Path(f"/proc/{self.process.pid}/exe").readlink() == program.resolve()
+    def upgrade(self, program):
+        """Restarts the running node with that program, and leaves edits of its file unapplied, as a package does."""
+        self.install(program).command("restart", "--no-edits")
+        assert pathlib.Path(f"/proc/{self.process.pid}/exe").readlink() == program.resolve()
+        wait_until(self.is_up, 60, self.process.tail)
 
     def command(self, *words, typed=""):
         """Returns the output of a command that has to succeed."""
@@ -83,8 +86,11 @@ class Site(Roster, journey_files.JourneyNode):
         return self.api
 
     def init(self, *flags, secret=journey_files.CLIENT_SECRET, apps=()):
-        """Runs `kith init`, and appends the apps as a user would."""
         self.command("init", ".", "--url", ORIGIN, *flags, typed=secret + "\n")
+        return self.add_apps(apps)
+
+    def add_apps(self, apps):
+        """Appends them to the file as a user would, and puts variables in place of its ports."""
         text = self.config_file.read_text()
         text += "apps:\n" * (bool(apps) and "\napps:" not in text) + "".join(f"  - {json.dumps(one)}\n" for one in apps)
         usual = {"8080": "HTTP_PORT", "9900": "ADMIN_PORT", "8811": "BRIDGE_PORT"}
@@ -186,7 +192,7 @@ class Site(Roster, journey_files.JourneyNode):
 class Journey(scene_0_5_0.Scene):
     """The peers and the nodes of one journey. A subclass has `fixture`, set_up() and use()."""
 
-    names, recorded_at = ("first",), RECORDED_AT
+    names, recorded_at, level = ("first",), RECORDED_AT, "0.5"
     reported = ()  # paths of the admin API that have to give the same afterwards
 
     def __init__(self, begins=OPENED_AT):
@@ -194,6 +200,12 @@ class Journey(scene_0_5_0.Scene):
         self.environment["BRIDGE_PORT"] = str(self.run.ports.next())
         self.upstream = f"http://127.0.0.1:{self.app_port}"
         self.sites = []
+
+    def hide_birth_times(self):
+        """Lets a single node's sessions outlast the copy into a recording and out of it. Call it before site()."""
+        library = self.run.path("no_birth_times.so")
+        run_tool(["cc", "-shared", "-fPIC", "-o", library, pathlib.Path(__file__).with_name("no_birth_times.c")])
+        self.clock.environment["LD_PRELOAD"] += f":{library}"
 
     def site(self, program, name):
         self.sites.append(Site(self, program, name))
@@ -211,16 +223,17 @@ class Journey(scene_0_5_0.Scene):
         raise NotImplementedError
 
     def begin(self, program):
-        """Lets the release write the files, and makes the journey with this program. Its nodes go on running."""
-        site = self.site(self.released_program(), self.names[0])
+        """Lets the program write the files, and makes the journey with it. Its nodes go on running."""
+        site = self.site(program, self.names[0])
         self.set_up(site)
-        left = self.use(site.install(program).start())
+        left = self.use(site.start())
         left["reports"] = reports(site, self.reported)
         return {**left, "settings": {one.name: one.settings() for one in self.sites}, "peers": self.peers()}
 
     def resume(self, program):
         """Starts all nodes on the recorded files, and returns what their users were left holding."""
         self.remind_peers()
+        self.hide_birth_times()
         ports = {}
         for name in self.names:
             self.site(program, name).take_files(self.fixture / name, ports)

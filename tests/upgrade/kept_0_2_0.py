@@ -47,19 +47,10 @@ class KeptState:
     def read_reports(cls):
         """Whether they have settled. Counts and usage may reach a node after it is ready."""
         known, cls.reports = cls.left["reports"], reports(cls.node, cls.left["reports"])
-        return all(cls.agree(known[path], cls.reports[path]) for path in cls.shared_reports)
-
-    @staticmethod
-    def comparable(known, found):
-        return as_far_as(known, found), known
-
-    @classmethod
-    def agree(cls, known, found):
-        first, second = cls.comparable(known, found)
-        return first == second
+        return all(as_far_as(known[path], cls.reports[path]) == known[path] for path in cls.shared_reports)
 
     def assert_as_before(self, known, found, message=None):
-        self.assertEqual(*self.comparable(known, found), message)
+        self.assertEqual(as_far_as(known, found), known, message)
 
     def assert_reports(self, paths):
         for path in paths:

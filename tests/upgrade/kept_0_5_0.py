@@ -10,6 +10,7 @@ from harness.process import wait_until
 from harness.testing import program
 from journeys_0_5_0 import HOSTS, held_by
 from kept_0_2_0 import as_far_as
+from previous import previous_program
 from scene_0_2_0 import ORIGIN
 from use_0_2_0 import reports
 from use_0_5_0 import HASHES, SEED, ticket_in
@@ -27,33 +28,21 @@ class FromTheFiles:
 
 class AHotRestart:
     @classmethod
-    def programs(cls, journey):
-        return journey.released_program(), program()
-
-    @classmethod
     def take_over(cls, journey):
-        before, after = cls.programs(journey)
-        left = journey.begin(before)
+        left = journey.begin(previous_program())
         for site in journey.sites:
-            site.install(after).command("restart")
-            assert site.runs(after)
-            wait_until(site.is_up, 60, site.process.tail)
+            site.upgrade(program())
         return left
 
 
-class ADowngrade(AHotRestart):
-    """Today's program takes the release's files, is used, and gives way to the release."""
-
+class AfterACrash:
     @classmethod
-    def programs(cls, journey):
-        return program(), journey.released_program()
-
-    @staticmethod
-    def comparable(known, found):
-        """Here it is the release that answers, without the fields that were added since."""
-        return found, as_far_as(found, known)
-
-    test_every_setting_has_its_value = None
+    def take_over(cls, journey):
+        left = journey.begin(previous_program())
+        for site in journey.sites:
+            site.install(program()).kill()
+        journey.start_all()
+        return left
 
 
 class KeptJourney:
@@ -68,26 +57,24 @@ class KeptJourney:
         cls.site = cls.journey.sites[-1]
         cls.reports = reports(cls.journey.sites[0], cls.left["reports"])
 
-    @staticmethod
-    def comparable(known, found):
-        return as_far_as(known, found), known
+    comparable = set  # makes a set of the lines of Site.settings()
 
     def test_every_setting_has_its_value(self):
         for site in self.journey.sites:
             known = self.left["settings"][site.name]
             self.assertGreater(len(known), 50)
-            self.assertEqual(sorted(set(known) - set(site.settings())), [])
+            self.assertEqual(sorted(self.comparable(known) - self.comparable(site.settings())), [])
 
-    def test_the_level_is_0_5_and_no_file_is_damaged(self):
+    def test_the_level_is_the_releases_and_no_file_is_damaged(self):
         for site in self.journey.sites:
-            self.assertEqual(site.status()["compatibility"]["level"], "0.5")
+            self.assertEqual(site.status()["compatibility"]["level"], self.journey.level)
             self.assertEqual(list(site.folder.rglob("*damaged*")), [])
 
     def assert_told(self, cookies, app):
         """A later version may tell the application more."""
         known = self.left["told"][app]
         self.assertIn("remote-email", known)
-        self.assertEqual(*self.comparable(known, self.site.told(cookies, app)))
+        self.assertEqual(as_far_as(known, self.site.told(cookies, app)), known)
 
 
 class KeptReports(KeptJourney):
@@ -95,7 +82,7 @@ class KeptReports(KeptJourney):
         for path, known in self.left["reports"].items():
             with self.subTest(path):
                 self.assertTrue(known)
-                self.assertEqual(*self.comparable(known, self.reports[path]))
+                self.assertEqual(as_far_as(known, self.reports[path]), known)
 
 
 class KeptProtect(KeptJourney):

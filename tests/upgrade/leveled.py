@@ -1,15 +1,13 @@
-"""What the tests of the compatibility level and of going back share."""
+"""What the tests of the compatibility level share."""
 
 import json
-import pathlib
 import shutil
 import subprocess
 
+from archives import unpacked
 from harness import oidc
 from harness.admin import MASTER_KEY
 from harness.testing import ProcessTest, program
-
-HERE = pathlib.Path(__file__).resolve().parent
 
 
 class LevelTest(ProcessTest):
@@ -27,7 +25,7 @@ class LevelTest(ProcessTest):
 
     def give_data_of_0_2_0(self, node):
         (self.run_.dir / "data").mkdir(exist_ok=True)
-        shutil.copyfile(HERE / "0.2.0/data/kith.db", self.run_.dir / "data" / f"{node.name}.db")
+        shutil.copyfile(unpacked("0.2.0/data/kith.db"), self.run_.dir / "data" / f"{node.name}.db")
 
     def install(self, node, installed):
         """Chooses the program of the node's next start or hot restart."""
@@ -37,12 +35,12 @@ class LevelTest(ProcessTest):
         node.process.argv[0] = str(link)
         return node
 
-    def kith(self, node, *words, using=None):
-        command = [using or program(), *words, "-c", node.config_file]
+    def kith(self, node, *words):
+        command = [program(), *words, "-c", node.config_file]
         return subprocess.run(command, capture_output=True, text=True, timeout=120, env=node.process.env)
 
-    def does(self, node, *words, using=None):
-        done = self.kith(node, *words, using=using)
+    def does(self, node, *words):
+        done = self.kith(node, *words)
         self.assertEqual(done.returncode, 0, done.stderr)
         return done
 

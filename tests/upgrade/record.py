@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes 0.1.0/journal and 0.1.0/expected.json anew. KITH_OLD_BIN has to be the program of release 0.1.0."""
+"""Writes the journal and expected.json of release 0.1.0 anew. Its argument is that release's program."""
 import base64
 import datetime
 import json
@@ -10,8 +10,10 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
 
+from archives import repack, unpacked  # noqa: E402
 from harness.process import wait_until  # noqa: E402
-from release import FIXTURE, Node, Scene, expected as recorded, fixture_secrets, old_program  # noqa: E402
+from recording import program_of  # noqa: E402
+from release import Node, Scene, expected as recorded, fixture_secrets  # noqa: E402
 
 FAR = 4102444800  # the year 2100
 
@@ -77,14 +79,14 @@ def write_state(node, secrets):
 
 
 def main():
-    program = old_program() or sys.exit(__doc__)
+    program = program_of("4699c553")
     commands = list(recorded()["commands"])
     with Scene() as scene:
         node = Node(scene, "writer", program)
         node.write_node_key()
         expected = write_state(node, fixture_secrets())
-        shutil.rmtree(FIXTURE / "journal", ignore_errors=True)
-        shutil.copytree(node.folder / "journal", FIXTURE / "journal", ignore=shutil.ignore_patterns("lock"))
+        shutil.rmtree(unpacked("0.1.0/journal"), ignore_errors=True)
+        shutil.copytree(node.folder / "journal", unpacked("0.1.0/journal"), ignore=shutil.ignore_patterns("lock"))
 
         node = Node(scene, "alone", program, with_state=True)
         node.start()
@@ -94,7 +96,8 @@ def main():
         expected["commands"] = {line: node.outcome(line, ref) for line in commands}
     today = datetime.date(*time.gmtime()[:3])
     expected = {"good": [today.isoformat(), (today + datetime.timedelta(days=3649)).isoformat()], **expected}
-    (FIXTURE / "expected.json").write_text(json.dumps(expected, indent=1) + "\n")
+    unpacked("0.1.0/expected.json").write_text(json.dumps(expected, indent=1) + "\n")
+    repack("0.1.0")
 
 
 if __name__ == "__main__":

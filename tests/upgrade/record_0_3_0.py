@@ -10,20 +10,19 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
 
 import folders_0_3_0  # noqa: E402
-import scene_0_2_0  # noqa: E402
-from recording import confine, program_of, record_folder, record_state, record_surface  # noqa: E402
+from archives import repack  # noqa: E402
+from recording import confine, program_of, record_folder, record_state  # noqa: E402
 from scene_0_3_0 import Scene  # noqa: E402
-from surface_0_3_0 import OF_A_NODE, OF_THE_PROGRAM  # noqa: E402
 from use_0_3_0 import use  # noqa: E402
 
 
 def main() -> None:
-    program = program_of(Scene)
+    program = program_of("8335f0d5")
     confine()
     record_state(program, Scene, use)
-    record_surface(program, Scene, use, OF_THE_PROGRAM + OF_A_NODE, [scene_0_2_0.Scene])
     for scene_class in (folders_0_3_0.Alone, folders_0_3_0.Unjournaled):
         record_folder(program, scene_class)
+    repack("0.3.0")
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes all of 0.4.0/ but kith.yaml and password-hash anew. KITH_0_4_0_BIN has to be that release's program.
+"""Records the state of release 0.4.0 anew. Its argument is that release's program.
 
 It needs root, for a network namespace in which port 8080 is free, and Debian's oathtool, pebble and dnsmasq-base.
 """
@@ -10,21 +10,19 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
 
 import folders_0_4_0  # noqa: E402
-import scene_0_2_0  # noqa: E402
-import scene_0_3_0  # noqa: E402
-from recording import confine, program_of, record_folder, record_state, record_surface  # noqa: E402
+from archives import repack  # noqa: E402
+from recording import confine, program_of, record_folder, record_state  # noqa: E402
 from scene_0_4_0 import Scene  # noqa: E402
-from surface_0_4_0 import OF_A_NODE, OF_THE_PROGRAM  # noqa: E402
 from use_0_4_0 import use  # noqa: E402
 
 
 def main() -> None:
-    program = program_of(Scene)
+    program = program_of("9d47d724")
     confine()
     record_state(program, Scene, use)
-    record_surface(program, Scene, use, OF_THE_PROGRAM + OF_A_NODE, [scene_0_2_0.Scene, scene_0_3_0.Scene])
     for scene_class in (folders_0_4_0.Alone, folders_0_4_0.Bereft):
         record_folder(program, scene_class)
+    repack("0.4.0")
 
 
 if __name__ == "__main__":

@@ -2,27 +2,30 @@
 
 import json
 import pathlib
+import re
 import shutil
 import sys
 import time
 
+from example_settings import settings
 from harness import loopback
 from harness.process import Ports, run_tool
 from harness.terminal import Terminal
 from scene_0_2_0 import OPENED_AT, ORIGIN, RECORDED_AT
-from surface import missing, surface
+from surface import surface
 
 # A reserve is half a megabyte that only holds room on the disk. A node makes all of these anew.
 WITHOUT_STATE = ("*lock", "*.reserve", "*-shm", "*.sock")
 # Below this, an audit entry has the names of whatever was changed last.
 CHANGED_FIELDS = ".entries[].changes."
+EXAMPLES = ("examples", "tools/docs/examples")
 
 
-def program_of(scene_class):
-    program = scene_class.released_program()
-    if not program or f"commit {scene_class.commit}" not in run_tool([program, "version"]):
-        sys.exit(f"{scene_class.variable} has to name the program of commit {scene_class.commit}.")
-    return program
+def program_of(commit):
+    """Returns the program that the command line names."""
+    if len(sys.argv) != 2 or f"commit {commit}" not in run_tool([sys.argv[1], "version"]):
+        sys.exit(f"Name the program of commit {commit}.")
+    return pathlib.Path(sys.argv[1]).resolve()
 
 
 def write(path: pathlib.Path, value: object) -> None:
@@ -42,6 +45,8 @@ def copy_state(source: pathlib.Path, target: pathlib.Path) -> None:
     for file in target.rglob("*"):
         if file.name == "stopped":  # it holds the inode of a lock, which another file may get in a test
             file.write_text("")
+        elif file.name == "working-copy":  # it holds the whole path of kith.yaml, of which only the name counts
+            file.write_text(re.sub(r'^{"file":"[^"]*/', '{"file":"/etc/kith/', file.read_text()))
         elif file.name.endswith("-wal") and file.stat().st_size == 0:
             file.unlink()
 
@@ -51,6 +56,8 @@ def keep(node, left, opened_at: int) -> None:
     stop(node, opened_at)
     for name in node.scene.state:
         copy_state(node.folder / name, node.scene.fixture / name)
+    if node.scene.has_working_copy:
+        shutil.copyfile(node.folder / "kith.yaml", node.scene.fixture / "working-copy.yaml")
     write(node.scene.fixture / "left.json", left)
 
 
@@ -76,17 +83,24 @@ def record_state(program, scene_class, use):
         keep(node, {"logins": log_in_at_a_terminal(node), **use(node)}, OPENED_AT)
 
 
-def record_surface(program, scene_class, use, parts, earlier_scenes):
-    """Without the names that an earlier fixture has."""
+def record_surface(program, scene_class, use):
     with scene_class() as scene:
         node = scene.node(program).start()
         use(node)
-        offered = surface(node, parts)
+        offered = surface(node)
     names = {part: [name for name in offered[part] if CHANGED_FIELDS not in name] for part in offered}
-    for earlier in earlier_scenes:
-        known = earlier.recorded("surface.json")
-        names = missing(names, {part: known.get(part, ()) for part in names})
     write(scene_class.fixture / "surface.json", names)
+
+
+def record_examples(program, commit, folder):
+    """Keeps the commit's examples, also those of the key reference, and the settings that its program finds in them."""
+    root = pathlib.Path(__file__).resolve().parents[2]
+    for name in run_tool(["git", "-C", root, "ls-tree", "-r", "--name-only", commit, *EXAMPLES]).split():
+        if name.endswith((".yaml", ".yml", ".rego", ".lua")):
+            (folder / name).parent.mkdir(parents=True, exist_ok=True)
+            (folder / name).write_text(run_tool(["git", "-C", root, "show", f"{commit}:{name}"]))
+    files = sorted(folder.glob("**/examples/**/*.yaml"))
+    write(folder / "examples.json", {str(file.relative_to(folder)): settings(program, file) for file in files})
 
 
 def record_folder(program, scene_class):
@@ -102,6 +116,7 @@ def record_journey(program, journey_class):
     # Nodes remember their members' addresses. No test has a port in this range, so none gets their calls.
     Ports.first, Ports.end = 18400, 19400
     with journey_class(journey_class.recorded_at) as journey:
+        journey.hide_birth_times()
         left = journey.begin(program)
         shutil.rmtree(journey.fixture, ignore_errors=True)
         for site in journey.sites:

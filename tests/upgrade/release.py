@@ -1,4 +1,4 @@
-"""Nodes that run with the configuration of release 0.1.0, and with the state that it left (0.1.0/, README.md)."""
+"""Nodes that run with the configuration of release 0.1.0, and with the state that it left (README.md)."""
 
 import base64
 import contextlib
@@ -7,7 +7,6 @@ import http.client
 import http.server
 import json
 import os
-import pathlib
 import re
 import shutil
 import subprocess
@@ -15,10 +14,9 @@ import threading
 import unittest
 import urllib.parse
 
+from archives import unpacked
 from harness import process, resp
-from harness.tiers import heavy
 
-FIXTURE = pathlib.Path(__file__).resolve().parent / "0.1.0"
 PASSWORD = "test-only password"
 SECRETS, NODE_KEY = "test-only-secrets.yaml", "test-only-node.key"
 EXAMPLE_VARIABLES = {
@@ -36,19 +34,7 @@ EXAMPLE_VARIABLES = {
 
 
 def expected():
-    return json.loads((FIXTURE / "expected.json").read_text())
-
-
-def old_program(variable="KITH_OLD_BIN"):
-    """The release's program; None when the variable does not name one."""
-    name = os.environ.get(variable)
-    return pathlib.Path(name).resolve() if name else None
-
-
-def needs_program(variable="KITH_OLD_BIN"):
-    """Marks a class that runs the program of a release."""
-    skips = unittest.skipUnless(old_program(variable), f"{variable} names no program")
-    return lambda case: heavy("needs the program of the release")(skips(case))
+    return json.loads(unpacked("0.1.0/expected.json").read_text())
 
 
 def json_keys(value, at=""):
@@ -74,7 +60,7 @@ def write_node_key(path):
 
 def fixture_secrets():
     keys = ("mesh.psk", "journal.current", "journal.old", "sessions.psk", "demo.psk")
-    hashed = (FIXTURE / "password-hash").read_text().strip()
+    hashed = unpacked("0.1.0/password-hash").read_text().strip()
     passwords = {"redis.password": PASSWORD, "corp.secret": PASSWORD, "demo.alice": hashed, "demo.bob": hashed}
     return {**{name: key_bytes(name).hex() for name in keys}, **passwords}
 
@@ -110,11 +96,11 @@ class Node:
         self.name, self.program = name, program
         self.folder = scene.run.dir / name
         self.folder.mkdir(mode=0o700)
-        shutil.copyfile(FIXTURE / "kith.yaml", self.folder / "kith.yaml")
+        shutil.copyfile(unpacked("0.1.0/kith.yaml"), self.folder / "kith.yaml")
         self.write_secrets(fixture_secrets())
         if with_state:
             self.write_node_key()
-            shutil.copytree(FIXTURE / "journal", self.folder / "journal")
+            shutil.copytree(unpacked("0.1.0/journal"), self.folder / "journal")
         for path in self.folder.rglob("*"):
             path.chmod(0o700 if path.is_dir() else 0o600)
         (self.folder / "broken.yaml").write_text('version: "1"\nhttp: { adress: ":1" }\n')

@@ -1,12 +1,12 @@
-"""Nodes that run with the configuration of release 0.2.0 (0.2.0/, README.md), and their clients."""
+"""Nodes that run with the configuration of release 0.2.0 (README.md), and their clients."""
 
 import base64
 import contextlib
 import json
-import pathlib
 import shutil
 import subprocess
 
+from archives import Fixture
 from clock import Clock
 from harness import ldap, oidc, process, saml
 from harness.admin import MASTER_KEY, Api
@@ -17,9 +17,8 @@ from harness.model_gateway import PATHS, simple_request
 from harness.model_provider import ModelProvider
 from harness.testing import seen_headers
 from harness.upstream import Upstream
-from release import key_bytes, old_program, write_node_key
+from release import key_bytes, write_node_key
 
-HERE = pathlib.Path(__file__).resolve().parent
 ORIGIN, BASE_DN = "http://localhost:8080", "dc=example,dc=test"
 # Noon on 2026-12-01: no day, budget period or period of a signing key ends while a test runs.
 RECORDED_AT = 1_796_126_400
@@ -30,13 +29,10 @@ OPENED_AT = RECORDED_AT + 60
 class Scene(contextlib.ExitStack):
     """A Run with its own wall clock, an application, an MCP server and a model provider."""
 
-    fixture, variable, commit = HERE / "0.2.0", "KITH_0_2_0_BIN", "65ed2af8"
+    fixture = Fixture("0.2.0")
     state = ("data", "journal")  # the folders of a node that the fixture has
+    has_working_copy = False  # the node rewrites its kith.yaml, so that belongs to its state
     provider_class, more_secrets, origin = ModelProvider, {}, ORIGIN
-
-    @classmethod
-    def released_program(cls):
-        return old_program(cls.variable)
 
     @classmethod
     def recorded(cls, name):
@@ -90,7 +86,9 @@ class Node:
         self.scene, self.program, self.name = scene, program, "second" if seed else "first"
         self.folder = scene.run.dir / self.name
         self.folder.mkdir()
-        shutil.copyfile(scene.configuration(), self.folder / "kith.yaml")
+        is_rewritten = with_state and scene.has_working_copy
+        file = scene.fixture / "working-copy.yaml" if is_rewritten else scene.configuration()
+        shutil.copyfile(file, self.folder / "kith.yaml")
         if not seed:
             write_node_key(self.folder / "node.key")
         for name in scene.state if with_state else ():

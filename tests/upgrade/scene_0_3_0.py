@@ -1,4 +1,4 @@
-"""Nodes that run with the configuration of release 0.3.0 (0.3.0/, README.md), which extends that of 0.2.0."""
+"""Nodes that run with the configuration of release 0.3.0, which extends that of 0.2.0."""
 
 import contextlib
 import json
@@ -8,6 +8,7 @@ import sys
 import time
 
 import scene_0_2_0
+from archives import Fixture
 from harness import mcp, oidc, process
 from harness.admin import Api
 from harness.batch_provider import BatchProvider
@@ -15,7 +16,7 @@ from harness.mcp_server import MODERN
 from harness.mock_provider import MockProvider
 from harness.model_provider import API_KEY
 from release import key_bytes
-from scene_0_2_0 import HERE, OPENED_AT, ORIGIN
+from scene_0_2_0 import OPENED_AT, ORIGIN
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "integration" / "mcp"))
 from mcp_account_server import AccountServer  # noqa: E402
@@ -40,7 +41,7 @@ def listen_in_turn(server_class, port):
 class Scene(scene_0_2_0.Scene):
     """It also has an OpenID provider, and a model provider with files and batches."""
 
-    fixture, variable, commit = HERE / "0.3.0", "KITH_0_3_0_BIN", "8335f0d5"
+    fixture = Fixture("0.3.0")
     provider_class, more_secrets = BatchProvider, {"scim": SCIM_TOKEN, "provider": API_KEY}
 
     def __init__(self, begins=OPENED_AT):
@@ -136,7 +137,7 @@ class Node(scene_0_2_0.Node):
                 {"location": "/", "authentication": {"idps": ["people"]}, "authorization": {"allowAll": True}}
             ],
         }
-        text = (self.folder / "kith.yaml").read_text() + f"  - {json.dumps(app)}\n"
+        text = self.scene.configuration().read_text() + f"  - {json.dumps(app)}\n"
         files = {"note.lua": 'function note(api, req) api.session.set("se.note", "from a file") end'}
         return self.admin.call("POST", "/configuration/apply", {"text": text, "files": files, "comment": route})
 

@@ -1,34 +1,33 @@
-"""Nodes that run with the configuration of release 0.4.0 (0.4.0/, README.md), which extends that of 0.3.0."""
+"""Nodes that run with the configuration of release 0.4.0, which extends that of 0.3.0."""
 
 import json
 import time
 
 import scene_0_3_0
+from archives import Fixture, unpacked
 from harness import mcp, oidc
 from harness.cluster import PASSWORD
 from harness.factors import SECURITY, FactorBrowser, Passkey, shown_secrets
 from harness.mcp_server import MODERN, McpServer, text_result
 from harness.process import run_tool
-from scene_0_2_0 import HERE, OPENED_AT, ORIGIN
+from scene_0_2_0 import OPENED_AT, ORIGIN
 
 CREW_PAGE = "/echo/crew"
 
 
-class OfTheRelease:
+class WithOneHash:
     """For a Scene."""
-
-    variable, commit = "KITH_0_4_0_BIN", "9d47d724"
 
     @staticmethod
     def password_hash():
         """At level 0.4 a hash with another salt is a changed password, which ends the recorded logins."""
-        return (HERE / "0.4.0/password-hash").read_text().strip()
+        return unpacked("0.4.0/password-hash").read_text().strip()
 
 
-class Scene(OfTheRelease, scene_0_3_0.Scene):
+class Scene(WithOneHash, scene_0_3_0.Scene):
     """It also has an MCP server whose tools are pinned."""
 
-    fixture = HERE / "0.4.0"
+    fixture = Fixture("0.4.0")
 
     def __init__(self, begins=OPENED_AT):
         super().__init__(begins)

@@ -4,9 +4,10 @@ import json
 import shutil
 import signal
 
+from archives import unpacked
 from harness.process import wait_until
 from harness.testing import program
-from leveled import HERE, LevelTest
+from leveled import LevelTest
 
 
 class WithRecordedData(LevelTest):
@@ -46,7 +47,7 @@ class WithRecordedData(LevelTest):
         a.start()
         folder = self.run_.dir / "data/b.db.state"
         folder.mkdir(0o700)
-        shutil.copyfile(HERE / "0.3.0/unjournaled/data/kith-first.db.state/roots", folder / "roots")
+        shutil.copyfile(unpacked("0.3.0/unjournaled/data/kith-first.db.state/roots"), folder / "roots")
         b.start()
         wait_until(lambda: self.warns_of_levels(a) and self.warns_of_levels(b), 60, "both warn")
         self.assertEqual([self.level(a), self.level(b)], [("0.2", "decided"), ("0.3", "decided")])

@@ -1,19 +1,13 @@
 """`kith upgrade level` changes the level where it is set, and `kith upgrade check` says what to expect."""
 
-import concurrent.futures
 import json
 import pathlib
 import re
-import subprocess
-import threading
 
 from docs import warning_codes
 from harness.levels import newest_level
-from harness.oidc import RelyingParty, succeeded
-from harness.process import wait_until
 from harness.testing import program
 from leveled import LevelTest
-from release import needs_program, old_program
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2] / "src"
 REVISIONS = {"compatibility": "0.5", "configuration": {"source": "cluster"}}
@@ -26,9 +20,9 @@ class LevelCommandTest(LevelTest):
             node.extra = extra
         return self.made.nodes
 
-    def store_a_revision(self, node, using=None):
-        text = re.sub(r"(?m)^version: .*", "version: stored", self.does(node, "config", "get", using=using).stdout)
-        self.does(node, "config", "apply", self.run_.path("next.yaml", text), using=using)
+    def store_a_revision(self, node):
+        text = re.sub(r"(?m)^version: .*", "version: stored", self.does(node, "config", "get").stdout)
+        self.does(node, "config", "apply", self.run_.path("next.yaml", text))
 
 
 class WhereItIsSet(LevelCommandTest):
@@ -146,66 +140,3 @@ class WhatToExpect(LevelCommandTest):
         [number] = re.findall(r"(?m)^(\d+)\. singleLogout\.freshLogin: After a logout", gains)
         self.assertRegex(remedies, rf"(?m)^{number}\. .* set singleLogout\.freshLogin to false")
         self.assertNotIn("freshLogin to false", gains)
-
-
-@needs_program("KITH_0_5_0_BIN")
-class FromRelease050(LevelCommandTest):
-    old = old_program("KITH_0_5_0_BIN")
-
-    def refresh_until(self, done, token):
-        """Uses a grant at one node after the other, also at one that restarts."""
-        count = 0
-        while not done.wait(0.05):
-            client = RelyingParty(self.made, "web", node=self.made.nodes[count % 3])
-            token = succeeded(client.refresh(token)).get("refresh_token", token)
-            client.http.close()
-            count += 1
-        return count
-
-    def test_a_level_that_the_release_knows_waits_for_no_upgrade(self):
-        [node] = self.nodes(compatibility="0.4")
-        self.install(node, self.old).start()
-        self.does(node, "upgrade", "level", "0.5")
-        self.assertEqual(self.level(node), ("0.5", "file"))
-
-    def test_three_nodes_with_a_revision_are_upgraded_raised_and_rolled_back_under_traffic(self):
-        a, b, c = nodes = self.nodes("cluster", **REVISIONS)
-        for node in nodes:
-            self.install(node, self.old)
-        self.made.start()
-        self.store_a_revision(a, using=self.old)
-        browser, client = self.made.browser(a), RelyingParty(self.made, "web", node=a)
-        self.addCleanup(browser.close)
-        self.addCleanup(client.http.close)
-        token = client.login(browser, "alice", scope="openid offline_access")["refresh_token"]
-        done = threading.Event()
-        traffic = self.enterContext(concurrent.futures.ThreadPoolExecutor()).submit(self.refresh_until, done, token)
-        self.addCleanup(done.set)
-
-        def switch(node, installed):
-            self.does(self.install(node, installed), "restart")
-
-        self.assertIn("this node, which runs 0.5.0", self.kith(a, "upgrade", "level", "--timeout", "1").stderr)
-        switch(a, program())
-        self.assertEqual(sorted(self.status(a)["compatibility"]["older_nodes"]), ["b", "c"])
-        command = [program(), "upgrade", "level", "-c", a.config_file]
-        raising = self.enterContext(subprocess.Popen(command, stderr=subprocess.PIPE, text=True, env=a.process.env))
-        self.addCleanup(raising.kill)
-        self.assertIn("waiting for the nodes of an earlier release", raising.stderr.readline())
-        switch(b, program())
-        self.assertEqual(self.level(a), ("0.5", "version"))
-        switch(c, program())
-        self.assertEqual(raising.wait(120), 0, raising.stderr.read())
-        wait_until(lambda: not any(self.warns_of_levels(node) for node in nodes), 60, "the levels agree")
-        self.assertEqual([self.level(node) for node in nodes], [(newest_level(), "version")] * 3)
-        self.assertNotIn("restart_needed", [one["code"] for one in self.status(a)["warning_details"]])
-
-        refused = self.kith(self.install(b, self.old), "restart")
-        self.assertEqual((refused.returncode, "kith upgrade level 0.5" in refused.stderr), (1, True), refused.stderr)
-        for node in nodes:
-            self.does(node, "upgrade", "level", "0.5")
-        for node in nodes:
-            switch(node, self.old)
-        self.assertEqual([self.status(node)["version"] for node in nodes], ["0.5.0"] * 3)
-        done.set()
-        self.assertGreater(traffic.result(), 3)

@@ -1,18 +1,16 @@
-"""A node of release 0.3.0 and one of today share one order and one certificate. Needs KITH_0_3_0_BIN."""
+"""A node of the previous release and one of today share one order and one certificate."""
 
 from acme_scene import APP, WWW, AcmeTest
 from harness.process import wait_until
-from release import needs_program, old_program
-
-VARIABLE = "KITH_0_3_0_BIN"
+from previous import needs_previous, previous_program
 
 
-@needs_program(VARIABLE)
-class AcmeBesideRelease030(AcmeTest):
+@needs_previous
+class Acme(AcmeTest):
     def test_each_certificate_takes_one_order_whichever_node_makes_it(self):
         cluster = self.prepare("ab")
         old, new = cluster.nodes
-        old.process.argv[0] = str(old_program(VARIABLE))
+        old.process.argv[0] = str(previous_program())
         authority = self.start_mock()
         cluster.start()
         self.wait_served(cluster.nodes, 1)
@@ -21,7 +19,7 @@ class AcmeBesideRelease030(AcmeTest):
         self.assertEqual(self.kith(old, "roots", "replace", "--now").returncode, 0)
         self.wait_served(cluster.nodes, 3)
 
-        # The release orders with the account from after the leak, and writes none of today's members.
+        # The release orders with the account from after the leak.
         self.change([old], domains=[APP, WWW])
         self.wait_served([old], 4)
         self.change([new])

@@ -1,17 +1,14 @@
-"""Sessions that hold a provider's tokens, in a cluster with a node of release 0.1.0. Needs KITH_OLD_BIN."""
+"""Sessions that hold a provider's tokens, in a cluster with a node of the previous release."""
 
-import unittest
 import uuid
 
 from harness.mock_provider import MockProvider
 from harness.process import wait_until
 from harness.testing import ProcessTest, seen_headers
-from harness.tiers import heavy
-from release import old_program
+from previous import needs_previous, previous_program
 
 
-@heavy("needs the program of the release")
-@unittest.skipUnless(old_program(), "KITH_OLD_BIN names no program")
+@needs_previous
 class TokensBesideAnOldNode(ProcessTest):
     def setUp(self):
         super().setUp()
@@ -24,7 +21,7 @@ class TokensBesideAnOldNode(ProcessTest):
             config["apps"][0]["headers"].append({"name": "X-Token", "value": "{{ corp.access_token }}"})
 
         self.cluster = self.make_cluster(names=["old", "new"], connectors=[connector], customize=customize)
-        self.cluster.old.process.argv[0] = str(old_program())
+        self.cluster.old.process.argv[0] = str(previous_program())
         self.cluster.start()
 
     def log_in(self, node):
@@ -51,4 +48,6 @@ class TokensBesideAnOldNode(ProcessTest):
     def test_each_reads_the_other_s_sessions(self):
         self.assert_known(self.log_in(self.cluster.old), self.cluster.new)
         self.realm.claims, self.realm.jwt_access_tokens = {"groups": [str(uuid.uuid4()) for _ in range(500)]}, True
-        self.assertNotIn("x-token", seen_headers(self.assert_known(self.log_in(self.cluster.new), self.cluster.old)))
+        browser = self.log_in(self.cluster.new)
+        tokens = [seen_headers(self.assert_known(browser, node))["x-token"] for node in self.cluster.nodes]
+        self.assertEqual(tokens[0], tokens[1])

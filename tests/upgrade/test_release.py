@@ -4,8 +4,9 @@ import datetime
 import re
 import shutil
 
+from archives import unpacked
 from harness.testing import program
-from release import FIXTURE, Node, ReleaseTest
+from release import Node, ReleaseTest
 
 
 class WhatTheReleaseLeft(ReleaseTest):
@@ -24,7 +25,7 @@ class WhatTheReleaseLeft(ReleaseTest):
 
     def test_its_examples_validate(self):
         node = Node(self.scene, "alone", program(), with_state=True)
-        examples = sorted((FIXTURE / "examples").glob("*.yaml"))
+        examples = sorted(unpacked("0.1.0/examples").glob("*.yaml"))
         self.assertEqual(len(examples), 5)
         for example in examples:
             shutil.copyfile(example, node.folder / example.name)

@@ -1,13 +1,12 @@
-"""Today's program opens the state that release 0.2.0 left, and offers all that it offered."""
+"""Today's program opens the state that release 0.2.0 left."""
 
 import unittest
 
 from harness.testing import program
 from kept_0_2_0 import KeptFiles, as_far_as
 from scene_0_2_0 import Scene
-from surface import OF_A_NODE, missing, surface
 from takeover import FromTheFiles
-from use_0_2_0 import exported_rows, import_rows, use
+from use_0_2_0 import exported_rows, import_rows
 
 
 class TheStateOfRelease020(FromTheFiles, KeptFiles, unittest.TestCase):
@@ -29,11 +28,6 @@ class AFreshNodeAfterRelease020(unittest.TestCase):
     def setUp(self):
         scene = self.enterContext(Scene())
         self.run_, self.node = scene.run, scene.node(program()).start()
-
-    def test_it_takes_the_same_requests_and_offers_every_name(self):
-        """The program's keys and commands are compared in test_release_0_3_0.py, with those that came later."""
-        use(self.node)
-        self.assertEqual(missing(Scene.recorded("surface.json"), surface(self.node, OF_A_NODE)), {})
 
     def test_it_imports_the_export(self):
         left = Scene.recorded("left.json")

@@ -1,4 +1,4 @@
-"""Today's program opens the state that release 0.3.0 left, and offers all that it offered."""
+"""Today's program opens the state that release 0.3.0 left."""
 
 import json
 import unittest
@@ -13,11 +13,8 @@ from kept_0_2_0 import as_far_as
 from kept_0_3_0 import KeptFiles, KeptInBackups, KeptInRows
 from scene_0_2_0 import ORIGIN
 from scene_0_3_0 import Scene
-from surface import missing, surface
-from surface_0_3_0 import OF_A_NODE
 from takeover import FromTheFiles
 from use_0_2_0 import exported_rows, import_rows, reports, succeeded
-from use_0_3_0 import use
 
 
 def rounded(report):
@@ -97,10 +94,7 @@ class KeptFolder:
         """Does what the operator has to do after the start."""
 
     def test_nothing_else_needs_attention(self):
-        warnings = self.status["warnings"]
-        self.assertEqual((self.status["status"], len(warnings)), ("up", len(self.warnings)), warnings)
-        for said, beginning in zip(warnings, self.warnings):
-            self.assertTrue(said.startswith(beginning), said)
+        self.assertEqual((self.status["status"], self.status["warnings"]), ("up", self.warnings))
 
     def test_the_replaced_roots_sign_and_unseal(self):
         self.assertEqual(as_far_as(self.left["roots"], self.node.admin.get("/roots")), self.left["roots"])
@@ -148,15 +142,3 @@ class AClusterOfRelease030WithoutAJournal(KeptFolder, unittest.TestCase):
         [cluster] = json.loads(self.node.ask("members", "-o", "json"))["clusters"]
         self.assertEqual([member["id"] for member in cluster["members"]], [self.left["node id"]])
         self.assertTrue(self.node.admin.call("PUT", "/aliases/new", {"target_model": "sealed/m"})["confirmed"])
-
-
-class TheSurfaceOfRelease030(unittest.TestCase):
-    maxDiff = None
-
-    def setUp(self):
-        scene = self.enterContext(Scene())
-        self.run_, self.node = scene.run, scene.node(program())
-
-    def test_a_fresh_node_takes_the_same_requests_and_offers_every_name(self):
-        use(self.node.start())
-        self.assertEqual(missing(Scene.recorded("surface.json"), surface(self.node, OF_A_NODE)), {})

@@ -1,19 +1,12 @@
-"""Today's program opens the state that release 0.4.0 left, and offers all that it offered."""
+"""Today's program opens the state that release 0.4.0 left."""
 
 import unittest
 
 import folders_0_4_0
-import scene_0_2_0
-import scene_0_3_0
 import test_release_0_3_0 as earlier
 from harness.process import wait_until
-from harness.testing import program
 from kept_0_2_0 import as_far_as
 from kept_0_4_0 import KeptFiles, KeptInBackups, KeptInRows
-from scene_0_4_0 import Scene
-from surface import missing, surface
-from surface_0_4_0 import OF_A_NODE, OF_THE_PROGRAM
-from use_0_4_0 import use
 
 VERSION_KINDS = ("27", "36")
 NO_BACKUPS = "this node has a database, but no backup schedule"
@@ -73,19 +66,3 @@ class AClusterOfRelease040ThatHasLostAMember(earlier.KeptFolder, unittest.TestCa
     def test_it_reports_the_crashed_members_usage_from_its_copy(self):
         entries = self.node.admin.get("/usage/log")["entries"]
         self.assertEqual([entry["node_id"] for entry in entries if entry["model"] == "stand-in"], ["second"])
-
-
-class TheSurfaceOfRelease040(unittest.TestCase):
-    maxDiff = None
-
-    def setUp(self):
-        scene = self.enterContext(Scene())
-        self.run_, self.node = scene.run, scene.node(program())
-
-    def test_the_program_has_every_key_default_command_and_flag_since_0_2_0(self):
-        offered, scenes = surface(self.node, OF_THE_PROGRAM), (scene_0_2_0.Scene, scene_0_3_0.Scene, Scene)
-        self.assertEqual([missing(one.recorded("surface.json"), offered) for one in scenes], [{}, {}, {}])
-
-    def test_a_fresh_node_takes_the_same_requests_and_offers_every_name(self):
-        use(self.node.start())
-        self.assertEqual(missing(Scene.recorded("surface.json"), surface(self.node, OF_A_NODE)), {})

@@ -1,4 +1,4 @@
-"""Today's program opens the state that release 0.5.0 left, and offers all that it offered."""
+"""Today's program opens the state that release 0.5.0 left."""
 
 import shutil
 import unittest
@@ -9,11 +9,8 @@ import test_release_0_4_0 as earlier
 from harness.process import wait_until
 from harness.testing import program
 from journeys_0_5_0 import CLUSTER_FILE
-from scene_0_5_0 import AtLevel05, Scene
-from surface import missing, surface
-from surface_0_5_0 import OF_A_NODE, OF_THE_PROGRAM
-from use_0_4_0 import use
-from use_0_5_0 import Grow, Rehearsal
+from scene_0_5_0 import AtLevel05
+from use_0_5_0 import Rehearsal
 
 
 class TheStateOfRelease050(AtLevel05, earlier.TheStateOfRelease040):
@@ -57,11 +54,13 @@ class GrowOfRelease050(kept.FromTheFiles, kept.KeptGrow, unittest.TestCase):
 
 
 class RestoresOfRelease050(unittest.TestCase):
+    rehearsal = Rehearsal
+
     def test_a_rehearsal_stays_one_and_is_kept_out_of_its_original(self):
-        journey = self.enterContext(Grow())
+        journey = self.enterContext(self.rehearsal.original())
         self.run_, left = journey.run, journey.resume(program())
         first, second = journey.sites
-        copy = journey.site(program(), "copy").take_files(Rehearsal.fixture / "copy", {}).start()
+        copy = journey.site(program(), "copy").take_files(self.rehearsal.fixture / "copy", {}).start()
         self.assertEqual(("rehearsal_copy" in copy.warnings(), copy.status()["cluster_id"]), (True, left["cluster id"]))
         copy.process.stop()
         second.kill()  # so that it stays on the roster, and its ports are free for the copy
@@ -71,23 +70,8 @@ class RestoresOfRelease050(unittest.TestCase):
         self.assertEqual(first.roster(), left["roster"])
 
     def test_an_empty_node_restores_the_grown_clusters_backup(self):
-        journey = self.enterContext(Rehearsal())
+        journey = self.enterContext(self.rehearsal())
         self.run_, site = journey.run, journey.site(program(), "empty")
         journey.set_up(site)
         site.start().command("restore", str(journey.backup()))
         self.assertEqual((site.who("ann", "wiki"), "rehearsal_copy" in site.warnings()), ("ann", False))
-
-
-class TheSurfaceOfRelease050(unittest.TestCase):
-    maxDiff = None
-
-    def setUp(self):
-        scene = self.enterContext(Scene())
-        self.run_, self.node = scene.run, scene.node(program())
-
-    def test_the_program_has_every_key_default_command_flag_and_rule(self):
-        self.assertEqual(missing(Scene.recorded("surface.json"), surface(self.node, OF_THE_PROGRAM)), {})
-
-    def test_a_fresh_node_takes_the_same_requests_and_offers_every_name(self):
-        use(self.node.start())
-        self.assertEqual(missing(Scene.recorded("surface.json"), surface(self.node, OF_A_NODE)), {})

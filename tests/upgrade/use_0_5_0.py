@@ -6,6 +6,7 @@ import json
 import re
 import shutil
 
+from archives import Fixture
 from harness import journey_files, oidc, stdio_server
 from harness.factors import cbor
 from harness.mail import MailServer, link_in
@@ -13,12 +14,11 @@ from harness.mcp_server import McpServer, text_result
 from harness.model_provider import API_KEY
 from harness.process import Failure, wait_until
 from journeys_0_5_0 import HOSTS, Journey, held_by
-from scene_0_2_0 import HERE, OPENED_AT, ORIGIN, RECORDED_AT
+from scene_0_2_0 import OPENED_AT, ORIGIN, RECORDED_AT
 from scene_0_3_0 import ACCOUNT_SERVER_PORT, listen_in_turn
 from scene_0_4_0 import held_in
 from use_0_2_0 import wait_for_usage
 
-FIXTURES = HERE / "0.5.0/journeys"
 # An approval is bound to its server's address, as an account is.
 LEDGER_PORT = ACCOUNT_SERVER_PORT + 1
 # Of PASSWORD, by the user who is imported with it.
@@ -62,7 +62,7 @@ def authelia_files(name, passkey):
 class Protect(Journey):
     """An application behind an outside provider. The node stores nothing."""
 
-    fixture = FIXTURES / "protect"
+    fixture = Fixture("0.5.0/journeys/protect")
 
     def __init__(self, begins=OPENED_AT):
         super().__init__(begins)
@@ -80,7 +80,7 @@ class Protect(Journey):
 class Company(Journey):
     """Imported users, mailed links, and a stored revision with applications that the admin API has added."""
 
-    fixture = FIXTURES / "company"
+    fixture = Fixture("0.5.0/journeys/company")
     reported = ("/own-users", "/users/ann", "/users/otto", "/access", "/configuration/versions/2")
 
     def __init__(self, begins=OPENED_AT):
@@ -119,7 +119,7 @@ class Company(Journey):
 class Models(Journey):
     """Budgets and limits that are partly used up. Each call costs a dollar."""
 
-    fixture = FIXTURES / "models"
+    fixture = Fixture("0.5.0/journeys/models")
     reported = (
         *"/providers /aliases /teams /auth-keys /personal-keys /budgets /budgets/keys".split(),
         *(f"/usage/{name}" for name in ("summary", "teams", "providers", "log")),
@@ -159,7 +159,7 @@ class Models(Journey):
 class Tools(Journey):
     """A stdio server, a REST API, an agent's grant, and an account that one of two applications may use."""
 
-    fixture = FIXTURES / "tools"
+    fixture = Fixture("0.5.0/journeys/tools")
 
     def set_up(self, site):
         (site.folder / "shop.json").write_text(json.dumps(SHOP) + "\n")
@@ -209,9 +209,10 @@ def register_agent(site, browser):
 
 
 class Sessions(Journey):
-    """All that lasts only as long as sessions do. A single node has them in memory, so this has no fixture."""
+    """All that lasts only as long as sessions do. In this release a single node has them only in memory."""
 
     reported = ("/mcp-approvals",)
+    more_flags = ()  # of `kith init`
 
     def __init__(self, begins=OPENED_AT):
         super().__init__(begins)
@@ -238,7 +239,9 @@ class Sessions(Journey):
         ]
         flags += ["--models", f"lab=compatible,{self.models.url}/v1", "--budget", "50"]
         flags += ["--mcp", f"ledger=http://127.0.0.1:{LEDGER_PORT}/mcp", "--approve", "ledger.pay:amount>1000"]
-        site.init(*flags, secret=API_KEY, apps=[self.app("chat", actsAsUser={"models": ["lab/small"]})])
+        site.init(
+            *flags, *self.more_flags, secret=API_KEY, apps=[self.app("chat", actsAsUser={"models": ["lab/small"]})]
+        )
 
     def use(self, site):
         site.import_users(ANN)
@@ -257,7 +260,7 @@ class Sessions(Journey):
 class Grow(Sessions):
     """The same, after the node has become a cluster of two, whose journals keep the sessions."""
 
-    fixture, names = FIXTURES / "grow", ("first", "second")
+    fixture, names = Fixture("0.5.0/journeys/grow"), ("first", "second")
 
     def use(self, site):
         self.site(site.kith, "second").join(site).start()
@@ -270,21 +273,21 @@ class Grow(Sessions):
 class Rehearsal(Journey):
     """A node that has restored the backup of the journey Grow as a rehearsal."""
 
-    fixture, names = FIXTURES / "rehearsal", ("copy",)
+    fixture, names = Fixture("0.5.0/journeys/rehearsal"), ("copy",)
+    original = Grow
     recorded_at = RECORDED_AT + 30  # a copy is younger than its original
 
     def set_up(self, site):
         for name in ("kith.yaml", "secrets.yaml"):
-            shutil.copyfile(Grow.fixture / "first" / name, site.folder / name)
+            shutil.copyfile(self.original.fixture / "first" / name, site.folder / name)
             (site.folder / name).chmod(0o600)
 
     def use(self, site):
         site.command("restore", "--rehearsal", str(self.backup()))
         return {"cluster id": site.status()["cluster_id"]}
 
-    @staticmethod
-    def backup():
-        return max((Grow.fixture / "first/data/kith.db.backups").glob("*.db"))
+    def backup(self):
+        return max((self.original.fixture / "first/data/kith.db.backups").glob("*.db"))
 
 
 JOURNEYS = (Protect, Company, Models, Tools, Grow, Rehearsal)

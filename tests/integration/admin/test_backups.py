@@ -11,6 +11,7 @@ import signal
 import sqlite3
 import subprocess
 
+from archives import unpacked
 from harness import front, journey_files, oidc
 from harness.admin import MASTER_KEY, Api, EnvironmentNode, wait_for_cluster
 from harness.clock import ShiftedClock
@@ -421,7 +422,7 @@ class Files(BackupTest):
         self.assertEqual((restored["written"], restored["left_out"]), (4, []))
         self.assertEqual([restored["holds"][part] for part in ("roots", "usage", "revocations")], [1, 1, 1])
         self.assertEqual(node.api.get("/providers/p")["credential"], "sealed")
-        (released,) = (TESTS / "upgrade" / "0.2.0" / "data" / "kith.db.backups").iterdir()
+        (released,) = unpacked("0.2.0/data/kith.db.backups").iterdir()
         self.assertIn("holds rows alone", self.kith(node, "restore", released).stdout)
         self.assertEqual(node.api.send("GET", "/models/lab%2Fstand-in").status, 200)
 
