@@ -59,7 +59,7 @@ def options_given() -> argparse.Namespace:
         "--previous",
         type=program,
         metavar="FILE",
-        help="the program of the previous release (KITH_0_5_0_BIN, or else a build from the history)",
+        help="the program of the previous release (KITH_PREVIOUS_BIN, or else a build from the history)",
     )
     parser.add_argument(
         "--control",

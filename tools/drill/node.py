@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import functools
 import http.client
 import json
 import os
@@ -27,19 +26,6 @@ NO_ANSWER = (OSError, http.client.HTTPException)
 # Above the 5 seconds for which a command or a request waits for a silent member.
 REQUEST_SECONDS = 30
 COMMAND_SECONDS = 120
-PREVIOUS_RELEASE = "0.5.0"
-
-
-@functools.cache
-def release_of(program: pathlib.Path) -> str:
-    said = subprocess.check_output(
-        [program, "version"], text=True, timeout=COMMAND_SECONDS, env=inherited_environment()
-    )
-    return "".join(said.split()[1:2])
-
-
-def is_previous_release(program: pathlib.Path) -> bool:
-    return release_of(program) == PREVIOUS_RELEASE
 
 
 def verdict(response: Response) -> Optional[bool]:
@@ -123,9 +109,9 @@ class Node:
         self.process.env.pop("KITH_SECRET_PROVIDER", None)
         self.process.env.update(self._environment)
 
-    def try_command(self, *words: object, program: Optional[pathlib.Path] = None) -> subprocess.CompletedProcess[str]:
+    def try_command(self, *words: object) -> subprocess.CompletedProcess[str]:
         return subprocess.run(
-            [str(word) for word in (program or self._program, *words, "-c", self.file)],
+            [str(word) for word in (self._program, *words, "-c", self.file)],
             stdin=subprocess.DEVNULL,
             capture_output=True,
             text=True,

@@ -21,7 +21,7 @@ from harness.process import Failure, Run, wait_until
 from harness.upstream import Upstream
 
 from .model import Choice, Fact, Model, Scope, Store, Write, of
-from .node import NO_ANSWER, ORIGIN, Json, Node, is_previous_release, release_of, write_privately
+from .node import NO_ANSWER, ORIGIN, Json, Node, write_privately
 from .parts import Part, Refused, Topology, need
 
 # How long a node may take to start, or to find its members. It is only waited out when something is wrong.
@@ -45,6 +45,10 @@ class Broken(Exception):
 class Programs:
     present: pathlib.Path
     previous: pathlib.Path | None = None
+
+    def is_previous(self, program: pathlib.Path) -> bool:
+        """By its path, since a build has the last release's version until the next one gets its number."""
+        return program == self.previous and program != self.present
 
 
 def soon(condition: Callable[[], object], seconds: float = SETTLING_SECONDS) -> bool:
@@ -143,10 +147,9 @@ class World:
     def write_config(self, node: Node) -> None:
         config = self.plain_config(node)
         self.topology.configure(self, node, config)
-        if release_of(node.program) != "0.3.0":  # which lacks these keys, and runs in a test of upgrades
-            self._expect_members(node, config)
-            for block, keys in self.topology.reach.items():
-                config.setdefault(block, {}).update(keys)
+        self._expect_members(node, config)
+        for block, keys in self.topology.reach.items():
+            config.setdefault(block, {}).update(keys)
         self.call_hooks("configure", node, config)
         # Like an editor, the drill leaves the line by which a working copy names its base.
         base = re.match(r"# Based on .*\n", node.file.read_text()) if node.file.exists() else None
@@ -236,7 +239,7 @@ class World:
             self._note_start(node, is_hot=False)
 
     def _note_start(self, node: Node, is_hot: bool) -> None:
-        node.is_old = is_previous_release(node.program)
+        node.is_old = self.programs.is_previous(node.program)
         node.has_misdated_start |= bool(node.disk_fault) and node.had_wrong_clock
         self.model.started(node)
         self.call_hooks("started", node, is_hot)
@@ -297,11 +300,6 @@ class World:
         was_old = node.is_old
         self.write_config(node)
         done = node.try_command("restart", "--timeout", SETTLING_SECONDS)
-        # upgrading/compatibility.md: the operator reads what the earlier release ignores, and does as the refusal says.
-        if advice := re.search(r"(/proc/\d+/exe) restart --force", done.stdout + done.stderr):
-            done = node.try_command(
-                "restart", "--force", "--timeout", SETTLING_SECONDS, program=pathlib.Path(advice[1])
-            )
         if done.returncode == 0 or "restarted" in done.stdout:
             self._note_stop(node, in_order=True)
             self._note_start(node, is_hot=True)

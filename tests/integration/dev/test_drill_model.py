@@ -20,7 +20,6 @@ from drill.draw import draw_casts
 from drill.features import groups, users
 from drill.known import KNOWN, Known, known_as
 from drill.model import Fact, Model, Scope, Store, Write, of
-from drill.node import is_previous_release
 from drill.parts import Part, Skip, check_names, part_of_act, parts, topologies, why_not_together
 from drill.play import Outcome
 from drill.shrink import MOST_TRIES, shrink
@@ -308,13 +307,10 @@ class WithoutProcesses(unittest.TestCase):
         self.node = mock.Mock(met=set(), unjoined=set(), **sound)
         self.world.nodes, self.world.settling_seconds = [self.node], 0
 
-    def test_the_version_tells_the_previous_release(self):
-        with tempfile.TemporaryDirectory() as folder:
-            for version, is_previous in {"0.5.0": True, "0.6.0": False, "0.5.01": False}.items():
-                program = pathlib.Path(folder, version)
-                program.write_text(f"#!/bin/sh\necho 'kith {version} (commit 1)'\n")
-                program.chmod(0o755)
-                self.assertIs(is_previous_release(program), is_previous, version)
+    def test_the_path_tells_the_previous_release_unless_the_present_program_stands_in_for_it(self):
+        new, old = pathlib.Path("new/kith"), pathlib.Path("old/kith")
+        self.assertEqual([Programs(new, old).is_previous(one) for one in (new, old)], [False, True])
+        self.assertEqual([Programs(new, previous).is_previous(new) for previous in (new, None)], [False, False])
 
     def test_the_previous_release_excuses_only_its_own_time(self):
         story = read_story("topology one-node\nparts releases\nreuse-name a")

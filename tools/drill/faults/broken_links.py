@@ -1,7 +1,7 @@
 """Links between nodes fail for a while, in one direction or in both, behind a load balancer that follows /status."""
 
 from ..features.logins import logged_in
-from ..node import Json, Node, is_previous_release, verdict
+from ..node import Json, Node, verdict
 from ..parts import Part, need
 from ..world import Broken, World, soon
 from . import partitions, small_faults
@@ -14,8 +14,6 @@ part = Part(
 
 @part.hook
 def configure(world: World, node: Node, config: Json) -> None:
-    if is_previous_release(node.program):
-        return
     if "cluster" in config:
         config["cluster"]["serve_while_withdrawn"] = True  # as at level 0.6
     for cluster in config.get("clusters", []):
@@ -38,11 +36,9 @@ def _demand_that_one_end_yields(world: World, ends: list[Node]) -> None:
     def states() -> list[str]:
         return sorted(end.state() for end in ends)
 
-    if soon(lambda: states() == ["link_broken", "up"], small_faults.WITHDRAWAL_SECONDS):
-        small_faults.demand_service(world, "broken link")
-    # The previous release neither yields nor vouches for a member, so beside it both ends may stay.
-    elif not world.has_old_node or states() != ["up", "up"]:
+    if not soon(lambda: states() == ["link_broken", "up"], small_faults.WITHDRAWAL_SECONDS):
         raise Broken("health", "broken link", f"its ends are {' and '.join(states())}")
+    small_faults.demand_service(world, "broken link")
 
 
 @part.act(most=1, how=["one-way", "both-ways"])
@@ -74,8 +70,7 @@ def break_all_links(world: World, at: Node) -> None:
             lambda: all(node.state() == "no_majority" for node in world.nodes), small_faults.WITHDRAWAL_SECONDS
         ):
             raise Broken("health", "broken mesh", f"the nodes are {', '.join(node.state() for node in world.nodes)}")
-        # A withdrawn node of the previous release serves nobody.
-        _demand_page(cookie, [node for node in world.nodes if not node.is_old], "broken mesh")
+        _demand_page(cookie, world.nodes, "broken mesh")
     finally:
         partitions.repair(world)
     world.demand_health()

@@ -12,10 +12,8 @@ from ..node import HOST, Node, accepted, verdict
 from ..parts import Part, Refused
 from ..world import World
 
-# The previous release does not know the key, and personal keys take the account page for another connector.
-part = Part(
-    needs=["invitations"], excludes=["releases", "personal-keys"], fits=lambda topology: topology.is_one_cluster
-)
+# Personal keys take the account page for another connector.
+part = Part(needs=["invitations"], excludes=["personal-keys"], fits=lambda topology: topology.is_one_cluster)
 
 
 @part.hook

@@ -4,7 +4,7 @@ that they could not ask."""
 import json
 
 from ..model import Fact, Store
-from ..node import Node, is_previous_release
+from ..node import Node
 from ..parts import Part, need
 from ..world import World
 
@@ -27,7 +27,6 @@ def make_team(world: World, via: Node) -> None:
 @part.act()
 def guess_key(world: World, via: Node) -> None:
     """Somebody tries a wrong key at {via}."""
-    need(not any(is_previous_release(node.program) for node in world.nodes))
     need(via.api("GET", "/history?limit=1")["enabled"])
     via.send("GET", "/admin/api/v1/teams", bearer="a wrong key")
 

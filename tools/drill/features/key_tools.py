@@ -6,8 +6,8 @@ from ..parts import Part
 from ..world import World
 from .mcp_accounts import initialize
 
-# The part auth-keys also ends these keys. An earlier release opens no tools to them.
-part = Part(needs=["mcp-accounts", "auth-keys"], excludes=["releases"])
+# The part auth-keys also ends these keys.
+part = Part(needs=["mcp-accounts", "auth-keys"])
 
 
 @part.act(weight=2)

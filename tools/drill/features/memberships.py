@@ -23,14 +23,6 @@ def prepare(world: World) -> None:
         world.settings["apps"].append(world.app(name, policy))
 
 
-@part.hook
-def settle(world: World) -> None:
-    """docs/upgrading/README.md: a node that goes back ignores memberships, and admits guests."""
-    if world.has_old_node:
-        world.model.doubt(of("membership"))
-        world.model.drop(of("limited guest"))
-
-
 def opens(name: str, path: str, node: Node) -> Optional[bool]:
     with node.visitor() as browser:
         page = browser.open(path)
@@ -40,7 +32,6 @@ def opens(name: str, path: str, node: Node) -> Optional[bool]:
 
 
 def new_member(world: World, via: Node, **fields: object) -> Json:
-    need(not world.has_old_node)  # memberships.md: every node has to know them
     name = f"member-{secrets.token_hex(4)}"
     user = {"connector": "staff", "username": name, "password_hash": password_hash(PASSWORD), **fields}
     return dict(via.api("POST", "/own-users", user))
@@ -65,7 +56,7 @@ def add_membership(world: World, via: Node) -> None:
 def end_membership(world: World, how: str, via: Node) -> None:
     """The operator {how} a membership at {via}, and it ends."""
     held = world.held(of("membership"), via)
-    need(not world.has_old_node and not any(node.has_wrong_clock for node in world.nodes))
+    need(not any(node.has_wrong_clock for node in world.nodes))
     if how == "removes":
         done = via.api("DELETE", f"/memberships/{held.data['id']}")
     else:

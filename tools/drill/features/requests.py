@@ -4,9 +4,9 @@ import html
 import re
 import secrets
 
-from ..model import Fact, Store, of
+from ..model import Fact, Store
 from ..node import Node
-from ..parts import Part, Refused, need
+from ..parts import Part, Refused
 from ..world import World
 from .logins import claims_of, try_login
 
@@ -18,13 +18,6 @@ RULE = {"and": [{"equals": ["{{ corp.groups }}", "archive"]}]}
 def prepare(world: World) -> None:
     policy = {"authentication": {"idps": ["corp"]}, "authorization": {"rules": [RULE]}}
     world.settings["apps"].append(world.app("archive", policy))
-
-
-@part.hook
-def settle(world: World) -> None:
-    """docs/upgrading/README.md: a node that goes back ignores memberships."""
-    if world.has_old_node:
-        world.model.doubt(of("requested membership"))
 
 
 def ask_for_archive(world: World, user: str, at: Node) -> str:
@@ -44,7 +37,6 @@ def ask_for_archive(world: World, user: str, at: Node) -> str:
 @part.act(weight=2, verb=["approves", "refuses"])
 def decide_request(world: World, verb: str, at: Node, via: Node) -> None:
     """A new user asks for a group at {at}, and the operator {verb} it at {via}."""
-    need(not world.has_old_node)  # requests.md: every node has to know memberships
     world.outwait_sweeps()
     user, owner = (f"{role}-{secrets.token_hex(4)}" for role in ("asker", "owner"))
     if not try_login(world, owner, at)[0]:

@@ -9,9 +9,9 @@ from ..node import Json, Node, write_privately
 from ..parts import Part, need
 from ..world import ANYBODY, Broken, World, soon
 
-# The excluded parts replace the whole configuration, or run a release that has no working copy.
+# The excluded parts replace the whole configuration.
 part = Part(
-    excludes=["versions", "releases", "acme", "assertions", "provider-keys", "tenants"],
+    excludes=["versions", "acme", "assertions", "provider-keys", "tenants"],
     fits=lambda topology: topology.is_one_cluster,
 )
 KIND, ADOPTION_SECONDS = "edited app", 2

@@ -1,7 +1,7 @@
 """Nodes without a cluster keep their sessions on the disk (`session.store.local.persist`)."""
 
 from ..model import Scope, Store
-from ..node import Json, Node, is_previous_release
+from ..node import Json, Node
 from ..parts import Part, need
 from ..world import World
 
@@ -16,10 +16,6 @@ def _doubt_sessions(world: World, node: Node) -> None:
     world.model.doubt(lambda fact: any(each.store is Store.SESSIONS and each.origin is node for each in fact.given))
 
 
-def _keeps(world: World, node: Node) -> bool:
-    return bool(world.notes["persist"]) and not is_previous_release(node.program)
-
-
 @part.hook
 def prepare(world: World) -> None:
     # What the docs let end is doubted below. So a logout is never lost, whatever became of the files.
@@ -30,7 +26,7 @@ def prepare(world: World) -> None:
 
 @part.hook
 def configure(world: World, node: Node, config: Json) -> None:
-    if _keeps(world, node):
+    if world.notes["persist"]:
         config.setdefault("session", {})["store"] = {"local": {"persist": True}}
 
 
@@ -38,7 +34,7 @@ def configure(world: World, node: Node, config: Json) -> None:
 def started(world: World, node: Node, is_hot: bool) -> None:
     """state-folder.md: they end with a run that does not keep them, a faulty disk or a copy of the folder."""
     keeping = world.notes["keeping"]
-    keeps = _keeps(world, node) and not node.disk_fault
+    keeps = world.notes["persist"] and not node.disk_fault
     if not is_hot and (not keeps or node not in keeping or world.act == "put-disk-back"):
         _doubt_sessions(world, node)
     keeping.discard(node)

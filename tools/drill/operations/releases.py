@@ -1,4 +1,4 @@
-"""The nodes begin with the previous release, and change their program by hot restarts."""
+"""The nodes begin with the previous release, and are upgraded by hot restarts."""
 
 from ..node import Node
 from ..parts import Part, need
@@ -20,13 +20,4 @@ def upgrade(world: World, via: Node) -> None:
     need(via not in world.notes["upgraded"] and via.state() in ("up", "standby"))
     world.notes["upgraded"].add(via)
     via.install(world.programs.present)
-    world.restart_in_place(via)
-
-
-@part.act()
-def downgrade(world: World, via: Node) -> None:
-    """The operator takes {via} back to the previous release."""
-    need(via in world.notes["upgraded"] and via.state() in ("up", "standby"))
-    world.notes["upgraded"].remove(via)
-    equip(world, via)
     world.restart_in_place(via)

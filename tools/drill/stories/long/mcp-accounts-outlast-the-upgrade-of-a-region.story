@@ -4,5 +4,4 @@ connect-account bob a
 upgrade b
 connect-account ann b
 upgrade a
-downgrade b
 disconnect-account bob b

@@ -8,5 +8,4 @@ hand-over bob a
 upgrade b
 upgrade c
 import-again b
-downgrade c
 log-out-at-other-host ann c

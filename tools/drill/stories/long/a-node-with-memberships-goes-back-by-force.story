@@ -1,7 +1,0 @@
-topology init
-parts memberships releases
-upgrade c
-upgrade a
-upgrade b
-add-membership a
-downgrade a
