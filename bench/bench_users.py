@@ -14,13 +14,11 @@ and then leaves.
 - bytes_per_user: by how much the resident memory of a node grows with the records, in the node where it grows most.
 - directory_checks: 20 users send requests to all nodes in turn, and each node counts the checks that it makes.
 - proxied_request: a logged-in user's requests through one core, as in the gateway's benchmark, beside a cluster that
-  has no other user and nobody disabled. With KITH_0_2_0_BIN there is a second row, beside that release. Figures are
-  medians of the rounds.
+  has no other user and nobody disabled. Figures are medians of the rounds.
 """
 
 import http.client
 import json
-import os
 import pathlib
 import random
 import re
@@ -47,7 +45,6 @@ TITLES = {
     "bytes_per_user": "Memory per user",
     "directory_checks_per_user_and_interval": "Directory checks per user and interval",
     "proxied_request_cpu_us": "CPU per proxied request",
-    "proxied_request_cpu_us_vs_0_2_0": "CPU per proxied request",
 }
 
 
@@ -218,17 +215,13 @@ def measure(bench: Any) -> list[Json]:
     bytes_per_user = round(full.fill(count))
     bench.say(f"disabling {samples:,} of them")
     disable, requests = full.disable_p99_ms(samples)
-    peers = {"no other user": Stage(bench, bench.program("kith"), "empty-", slapd, origin)}
-    if released := os.environ.get("KITH_0_2_0_BIN"):
-        peers["kith 0.2.0"] = Stage(bench, pathlib.Path(released), "released-", slapd, origin)
-    ours, *theirs = cpu_us([full, *peers.values()], rounds, seconds)
-    for stage in peers.values():
-        stage.stop()
+    empty = Stage(bench, bench.program("kith"), "empty-", slapd, origin)
+    ours, theirs = cpu_us([full, empty], rounds, seconds)
+    empty.stop()
     checks = full.checks_per_user_and_interval(intervals)
-    names = ("proxied_request_cpu_us", "proxied_request_cpu_us_vs_0_2_0")
     return [
         row("disable_to_refused_everywhere_p99_ms", "ms", disable, "three requests", requests, limit=20),
         row("bytes_per_user", "bytes", bytes_per_user, "the goal", 1000, limit=1000),
         row("directory_checks_per_user_and_interval", "checks", checks, "the goal", 1, limit=1),
-        *(row(name, "µs", ours, peer, us, goal=1.03) for name, peer, us in zip(names, peers, theirs)),
+        row("proxied_request_cpu_us", "µs", ours, "no other user", theirs, goal=1.03),
     ]
