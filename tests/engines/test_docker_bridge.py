@@ -13,6 +13,7 @@ from test_docker import KITH, SINGLE, UP, DockerTest
 GUIDE = "docs/guides/mcp-stdio.md"
 (SERVERS,) = (block for block in blocks(GUIDE, "yaml") if "docker run" in block)
 ADDRESS, EXTRA_HOSTS, URL = re.findall(r"`(.*?)`", re.search("If Kith runs in Docker.*", (ROOT / GUIDE).read_text())[0])
+INITIAL_URL = "http://127.0.0.1:8811/ledger"
 IMAGE = 'FROM nginx:local\nCOPY stdio_server.sh /\nCMD ["sh", "/stdio_server.sh"]\n'
 
 
@@ -38,7 +39,9 @@ class BridgeOnTheHost(DockerTest):
         self.save(override="")
         self.sh(f"docker compose run --rm kith init --url {LOGIN} --stdio ledger=cat; {UP}")
         bridge = self.start_bridge()
-        self.sh(f"docker compose exec kith sed -i 's|http://127.0.0.1:8811/ledger|{URL}|' /var/lib/kith/kith.yaml")
+        written = self.sh("docker compose exec kith cat kith.yaml")  # the image has no sed
+        self.assertIn(INITIAL_URL, written)
+        self.sh("docker compose exec -T kith tee kith.yaml", written.replace(INITIAL_URL, URL))
         self.sh(f"{KITH} reload")
         wait_until(lambda: "server started" in bridge.log_text(), 60, bridge.tail)  # the try after a reload
 

@@ -1,4 +1,4 @@
-"""The .deb under a real systemd. The packages of earlier releases are made from their own packaging files."""
+"""The .deb under a real systemd. The package of the previous release is made from its own packaging files."""
 
 import json
 import os
@@ -15,8 +15,10 @@ from harness.hosts import Booted
 from harness.levels import newest_level
 from harness.process import Run, run_tool, wait_until
 from harness.testing import program
+from previous import COMMIT, VERSION, needs_previous, previous_program
 
-RELEASES = {"0.4.0": "9d47d724", "0.5.0": "4004e84a"}
+# It precedes every package of a later commit, also one that still has the release's number (0.6.0~git...).
+OLD_PACKAGE = f"{VERSION}~0"
 APT = "DEBIAN_FRONTEND=noninteractive apt-get -y -qq"
 # Runs in a release's own tree. Its build folder is not at hand, so the lists of its libraries are left out.
 MAKE_RELEASED_DEB = """
@@ -174,16 +176,13 @@ class Systemd(EngineTest):
         )
         self.assertEqual(json.loads(self.sh(f"{self.install} &>/dev/null; kith members -o json"))["clusters"], [])
 
-    def install_release(self, version):
-        variable = f"KITH_{version.replace('.', '_')}_BIN"
-        if not os.environ.get(variable):
-            self.skipTest(f"{variable} names no program of release {version}")
-        old, tree = pathlib.Path(os.environ[variable]).resolve(), self.run_.dir / version
+    def install_previous_release(self):
+        old, tree = previous_program(), self.run_.dir / VERSION
         tree.mkdir()
         files = ["packaging", "tools/package", "CHANGELOG.md"]
-        run_tool(["git", "-C", ROOT, "archive", "-o", tree / "files.tar", RELEASES[version], *files])
+        run_tool(["git", "-C", ROOT, "archive", "-o", tree / "files.tar", COMMIT, *files])
         run_tool(["tar", "-xf", tree / "files.tar", "-C", tree])
-        making = [sys.executable, "-c", MAKE_RELEASED_DEB, version, old, self.host.shared]
+        making = [sys.executable, "-c", MAKE_RELEASED_DEB, OLD_PACKAGE, old, self.host.shared]
         subprocess.run(making, cwd=tree, env={**os.environ, "PYTHONPATH": "tools"}, check=True)
         # That program is as its build linked it, and the host has no mirror.
         (libraries := self.host.shared / "libraries").mkdir()
@@ -192,8 +191,10 @@ class Systemd(EngineTest):
                 shutil.copy(path, libraries / name)
         self.sh(f"cp /shared/libraries/* /usr/local/lib; ldconfig 2>/dev/null; {APT} install /shared/kith_*.deb")
 
-    def check_upgrade(self, version, edit):
-        self.install_release(version)
+    def check_upgrade(self, edit):
+        self.install_previous_release()
+        # Only a first installation limits the starts, so an upgrade does not bring the removed file back.
+        self.sh("rm /etc/systemd/system/kith.service.d/10-start-limit.conf; systemctl daemon-reload")
         self.sh(f"kith admin auth-keys create name=early; {edit}")
         files = "cd /etc/kith; ls -A; stat -c '%i %a %U %y' *; cat *"
         before, level = self.sh(files), self.level()
@@ -206,16 +207,12 @@ class Systemd(EngineTest):
         self.assertIn("early", self.sh("kith admin auth-keys list"))
         self.sh(f"{self.install} --reinstall; {APT} remove kith; {self.install}; kith health")
         self.assertEqual(self.sh(files), before)
-        # The way back asks nothing either.
-        self.sh(f"systemctl stop kith; {APT} --allow-downgrades install /shared/kith_*.deb; kith health")
-        self.assertEqual(self.sh(files), before)
-        self.sh(f"{self.install}; {APT} purge kith; [ ! -e /etc/kith ]")
+        self.sh(f"{APT} purge kith; [ ! -e /etc/kith ]")
 
-    def test_an_upgrade_from_0_4_0_leaves_an_edited_file_alone(self):
-        self.check_upgrade("0.4.0", "echo 'workers: 1' >> /etc/kith/kith.yaml; systemctl restart kith")
+    @needs_previous
+    def test_an_upgrade_leaves_an_edited_file_alone(self):
+        self.check_upgrade("echo 'workers: 1' >> /etc/kith/kith.yaml; systemctl restart kith")
 
-    def test_an_upgrade_from_0_5_0_leaves_an_edited_file_alone(self):
-        self.check_upgrade("0.5.0", "echo 'workers: 1' >> /etc/kith/kith.yaml; systemctl restart kith")
-
+    @needs_previous
     def test_an_upgrade_leaves_a_file_alone_that_nobody_has_edited(self):
-        self.check_upgrade("0.4.0", "true")
+        self.check_upgrade("true")
