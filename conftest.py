@@ -1,6 +1,7 @@
 """Loads the plugins with which pytest runs the process tests."""
 
 pytest_plugins = [
+    "harness.renewal",
     "runner.choice",
     "runner.contract",
     "runner.environment",

@@ -9,6 +9,7 @@ from harness.renewal import MOST_RENEWALS
 from harness.testing import ProcessTest, program
 from harness.tiers import TESTS
 
+ROOT = TESTS.parent
 HEAD = """
 import pathlib, unittest
 
@@ -34,17 +35,14 @@ class Scene(unittest.TestCase):
 
 
 class Renewal(ProcessTest):
-    def play(self, tests, *options, suite="integration"):
+    def play(self, tests, *options):
         """Returns the names of the tests that failed, and what became of the scenes."""
-        self.run_.path("conftest.py", (TESTS / suite / "conftest.py").read_text())
         self.run_.path("test_small.py", HEAD + textwrap.dedent(tests))
         notes = self.run_.path("notes", "")
-        command = ["pytest-3", "-c", TESTS.parent / "pytest.ini", "-p", "no:cacheprovider", "--rootdir=."]
-        for plugin in "choice", "environment", "unittest_support":
-            command += ["-p", f"runner.{plugin}"]
-        command += ["--confcutdir=.", "--bin", program().parent, *options, "test_small.py"]
+        command = ["pytest-3", "-c", ROOT / "pytest.ini", "-p", "conftest", "-p", "no:cacheprovider", "--rootdir=."]
+        command += ["--bin", program().parent, *options, "test_small.py"]
         environment = {name: value for name, value in os.environ.items() if not name.startswith("PYTEST_")}
-        environment["PYTHONPATH"] = str(TESTS.parent / "tools")
+        environment["PYTHONPATH"] = f"{ROOT}:{ROOT / 'tools'}"
         done = subprocess.run(command, cwd=self.run_.dir, env=environment, capture_output=True, text=True, timeout=300)
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
         return re.findall(r"^(?:FAILED|ERROR) \S+?::test_(\w+)", done.stdout, re.MULTILINE), notes.read_text().split()
@@ -60,9 +58,9 @@ class Renewal(ProcessTest):
                 def test_b(self): self.assertEqual((self.level, hasattr(self, "peer")), ("first", False))
                 def test_c(self): self.assertEqual(self.rows, [])
             """
-        for suite, options in ("integration", ["-n", "1"]), ("e2e", []):
-            with self.subTest(suite):
-                self.assertEqual(self.play(tests, *options, suite=suite), (["a"], ["made", "closed"] * 2))
+        for workers in "0", "1":
+            with self.subTest(workers=workers):
+                self.assertEqual(self.play(tests, "-n", workers), (["a"], ["made", "closed"] * 2))
 
     def test_a_start_that_fails_once_fails_one_test(self):
         tests = """
