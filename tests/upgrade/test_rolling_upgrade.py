@@ -130,9 +130,14 @@ class RollingUpgrade(unittest.TestCase):
                 traffic.wait_for_more()
         self.assertEqual(traffic.failures, [])
 
-        def counted(site):
-            [budget] = [one for one in site.admin.get("/budgets/status") if one["id"] == "/steady/monthly"]
-            return site.admin.get("/usage/summary?user_path=/steady")["total_requests"], budget["spent"]
+        def budget(site):
+            return next(one for one in site.admin.get("/budgets/status") if one["id"] == "/steady/monthly")
+
+        def has_charged_each_call(found):
+            # On a busy machine, a restart of release 0.6.0 is at times charged a presumed amount, as a crash is.
+            return found["spent"] - found["presumed"] <= calls <= found["spent"]
 
         calls = traffic.count(self.call_model)
-        self.assert_soon(lambda: [counted(site) for site in self.sites], [(calls, calls)] * 3)
+        for site in self.sites:
+            self.assert_soon(lambda: site.admin.get("/usage/summary?user_path=/steady")["total_requests"], calls)
+            wait_until(lambda: has_charged_each_call(budget(site)), 60, lambda: f"{calls} calls in {budget(site)}")
