@@ -1,12 +1,13 @@
 """Loads the plugins with which pytest runs the process tests."""
 
 pytest_plugins = [
-    "harness.renewal",
     "runner.choice",
     "runner.contract",
     "runner.environment",
     "runner.imports",
     "runner.interrupts",
+    "runner.renewal",
     "runner.results",
+    "runner.timers",
     "runner.unittest_support",
 ]

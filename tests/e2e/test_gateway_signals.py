@@ -13,6 +13,7 @@ from harness.mock_provider import MockProvider, RsaKey, jwt_parts
 from harness.process import Run, wait_until
 from harness.regions import Regions
 from harness.testing import ProcessTest, program
+from harness.timers import real_timers
 from harness.unshared import Unshared
 from harness.upstream import Upstream
 from transmitter import AUDIENCE, CAEP, RISC, VERIFICATION, Signer, Transmitter, push
@@ -153,6 +154,7 @@ class RoutedLocalSessions(EveryStore, Stage):
             self.assertEqual(browser.open("/echo").status, 403, node)
 
 
+@real_timers
 class TwoRegions(Stage):
     names = ("eu1", "eu2", "us1", "us2")
 

@@ -3,8 +3,10 @@ import signal
 
 from harness.process import wait_until
 from harness.testing import ProcessTest
+from harness.timers import real_timers
 
 
+@real_timers
 class Admission(ProcessTest):
     def admitting_cluster(self, names):
         """A cluster whose nodes can be given another admission: self.admission[name]."""

@@ -9,6 +9,7 @@ from harness.process import Failure, wait_until
 from harness.settle import control
 from harness.testing import ProcessTest, program, seen_headers
 from harness.tiers import heavy
+from harness.timers import real_timers
 
 
 def leader_of(node):
@@ -19,6 +20,7 @@ def leader_of(node):
         return {}
 
 
+@real_timers
 class Failover(ProcessTest):
     def cluster_in(self, mode, names=("a", "b", "c"), closed=None, **failover):
         def customize(config, node):

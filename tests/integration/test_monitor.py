@@ -6,6 +6,7 @@ from harness.faults import FaultProxy
 from harness.process import wait_until
 from harness.settle import settle
 from harness.testing import ProcessTest, program
+from harness.timers import real_timers
 
 
 class Monitor:
@@ -83,6 +84,7 @@ class Monitoring(ProcessTest):
         self.assertIn("sessions.ended", history(cluster.a, "--level", "warn"))
         self.assertNotIn("session.ended", history(cluster.a, "--level", "warn"))
 
+    @real_timers
     def test_what_was_told_in_a_split_comes_when_it_is_over(self):
         made = self.make_cluster(names=("a", "b"))
         doors = {node.name: [FaultProxy(self.run_.ports.next(), port) for port in (node.membership_port, node.data_port)]

@@ -6,7 +6,6 @@
   settle     waits until replication and the records of usage have caught up
   contract   checks responses of the admin API against its OpenAPI document, with python3-jsonschema
   unshared   gives each test of a class a scene of its own
-  renewal    gives the rest of a class a new scene after one of its tests has failed
   balancer   HAProxy and NGINX in front of the nodes, round robin, no affinity
   browser    one person: cookies, redirects, forms
   upstream   an application that tells what reached it
@@ -28,7 +27,10 @@
   loopback   a network namespace that no test can leave
   hosts      Debian systems with namespaces and cgroups of their own, for Docker and systemd
   kubernetes_node  a kubelet with its control plane, in such a host
-  tiers      @slow and @heavy: the tests that `./dev test` leaves to `./dev test slow` and `./dev test all`
+  tiers      @slow and @heavy: the tests that `./dev test` leaves to the rotation
+  shares     divides a long check among parts of the rotation
+  again      the variables with which a failed test runs again
+  timers     @real_timers: the tests whose nodes take a silent member for hung as soon as the product does
   rooms      which files of tests belong to a room
   sources    the files of src/, for tests that read the code
 

@@ -34,9 +34,11 @@ Result<Endpoint> bind_endpoint(const Multiaddr& address, const char* key) {
   return Endpoint{ip, address.port};
 }
 
-membership::Config membership_config(const ClusterConfig& config) {
+membership::Config membership_config(const ClusterConfig& config, const ClusterOptions& options) {
   membership::Config out;
   out.max_members = config.max_members;
+  // The times for a hang and for a dead link are never shorter than this one.
+  out.silence = options.silence.value_or(out.silence);
   return out;
 }
 
@@ -141,7 +143,7 @@ Cluster::Cluster(ClusterConfig config, ClusterOptions options, runtime::Ports& p
       admission_(config_.admission, record.id),
       tls_(crypto::make_psk_context()),
       self_(record.replica()),
-      membership_(membership_config(config_), key_, record, runtime::random_u64(ports.entropy),
+      membership_(membership_config(config_, options_), key_, record, runtime::random_u64(ports.entropy),
                   ports.loop.now()),
       own_tables_(std::move(tables)),
       tables_(*own_tables_),

@@ -79,6 +79,7 @@ struct ClusterOptions {
   // node's own. It follows the compatibility level, and is called on the control loop.
   std::function<bool()> guards_members_writes = [] { return false; };
   Generations* generations = nullptr;  // outlives the cluster; null: nodes of any generation link
+  std::optional<Duration> silence{};   // for tests, in place of membership::Config::silence
 };
 
 class Cluster final : public Peers, public ClusterServices, LinkTable::Events, ForwardHub::Links, Discovery::Owner {

@@ -5,9 +5,11 @@ import signal
 from harness.admin import start_nodes, wait_for_cluster
 from harness.process import wait_until
 from harness.testing import ProcessTest, program
+from harness.timers import real_timers
 
 
 class Rows(ProcessTest):
+    @real_timers
     def test_writes_and_reports_name_a_node_that_fell_silent_before_a_restart(self):
         a, _, c = start_nodes(self.run_, program())
         c.process.signal(signal.SIGSTOP)

@@ -4,6 +4,7 @@ import json
 
 from harness.process import wait_until
 from harness.tiers import slow
+from harness.timers import real_timers
 from test_backups import PROVIDER_KEY, BackupTest, edit, paused
 
 
@@ -27,6 +28,7 @@ class Audit(BackupTest):
         self.assertIn("user=bob", self.changes(node)[0]["target"])
 
     @slow("a member is paused for seconds")
+    @real_timers
     def test_a_stop_waits_with_its_last_entry_for_a_member_that_is_paused(self):
         a, b = self.start(self.nodes("ab", KITH_COMPATIBILITY="0.4"))
 

@@ -7,6 +7,7 @@ from harness.admin import MASTER_KEY, EnvironmentNode, start_nodes, wait_for_clu
 from harness.cluster import new_psk
 from harness.process import wait_until
 from harness.testing import ProcessTest, program
+from harness.timers import real_timers
 
 YAML = """\
 cluster:
@@ -44,6 +45,7 @@ class ClusterBlock(ProcessTest):
 
         return wait_until(agreed, 30, "one leader", every=0.1)
 
+    @real_timers
     def test_three_nodes_run_from_the_environment_alone(self):
         a, b, c = nodes = start_nodes(self.run_, program(), CLUSTER_FAILOVER_MODE="single_node")
         status = b.api.get("/cluster/status")

@@ -13,8 +13,10 @@ from harness.faults import FaultProxy
 from harness.process import wait_until
 from harness.settle import settle
 from harness.testing import program
+from harness.timers import real_timers
 
 
+@real_timers
 class ReplicatedRows(unittest.TestCase):
     """The rows live on an entry of `clusters:`. Each node is behind two proxies, which can cut it off."""
 

@@ -15,6 +15,7 @@ from harness.process import wait_until
 from harness.regions import Regions
 from harness.settle import settle
 from harness.testing import ProcessTest, program, seen_headers
+from harness.timers import real_timers
 from ldap_scene import SECRET, USERS, LdapTest, alone, containers, provider_block, user_dn
 from saml_scene import ORIGIN, SSO, SamlTest, proxy_app, saml_connector, service_provider
 from saml_scene import provider_block as saml_block
@@ -156,6 +157,7 @@ class Disabling(UsersTest):
             self.assertEqual((page.status, DISABLED in page.text), (403, True))
         self.assertEqual([one["subject"] for one in users(made.b, "list")["users"]], ["alice", "robot"])
 
+    @real_timers
     def test_a_region_that_was_cut_off_ends_what_it_made_meanwhile_for_good(self):
         regions = Regions(self.run_, ("eu1", "us1"))
         self.addCleanup(regions.close)
@@ -175,6 +177,7 @@ class Disabling(UsersTest):
         users(made.eu1, "enable", "alice")
         self.assert_unknown(late, made.us1)
 
+    @real_timers
     def test_a_bar_on_an_address_ends_the_login_at_a_region_that_was_cut_off(self):
         regions = Regions(self.run_, ("eu1", "us1"))
         self.addCleanup(regions.close)

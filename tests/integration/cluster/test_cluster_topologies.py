@@ -13,6 +13,7 @@ from harness.process import wait_until
 from harness.regions import Regions, loopback
 from harness.testing import ProcessTest, program, seen_headers
 from harness.tiers import slow
+from harness.timers import real_timers
 
 EXAMPLES = pathlib.Path(__file__).resolve().parents[3] / "examples" / "topologies"
 
@@ -185,6 +186,7 @@ class Examples(Topology):
         self.assertEqual([sessions_at(node) for node in made.nodes], [["alice"], ["alice"], [], []])
 
 
+@real_timers
 class TwoRegions(Topology):
     def test_a_revocation_holds_in_both_also_after_a_split_and_no_session_leaves_its_region(self):
         names = ("eu1", "eu2", "us1", "us2")

@@ -12,11 +12,13 @@ from harness.process import wait_until
 from harness.settle import control
 from harness.testing import ProcessTest, program
 from harness.tiers import slow
+from harness.timers import real_timers
 from roster_nodes import RosterTest, blocks_at, call, warnings_at
 
 needs_cc = unittest.skipUnless(shutil.which("cc"), "needs a C compiler")
 
 
+@real_timers
 class WithdrawalTest(ProcessTest):
     def three(self, level="0.5", **keys):
         """keys: of the entry in `clusters`. They and `self.seeds` may be changed before a start or a reload."""
@@ -201,6 +203,7 @@ class Seeds(WithdrawalTest):
         self.await_warnings(a)
 
 
+@real_timers
 class InTheAdminApi(RosterTest):
     def test_the_list_of_nodes_marks_one_that_has_withdrawn(self):
         a, *others = self.start("abc", level="0.6")

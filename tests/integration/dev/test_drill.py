@@ -9,12 +9,14 @@ from drill.play import Job, play
 from drill.story import read_story
 from drill.world import Programs
 from harness.testing import ProcessTest, program
+from harness.timers import real_timers
 
 STORIES = pathlib.Path(drill.__file__).with_name("stories")
 # Only a failing story waits that long.
 PATIENCE_SECONDS = 60
 
 
+@real_timers
 class FixedStories(ProcessTest):
     def holds(self, path):
         story = read_story(path.read_text())

@@ -13,12 +13,14 @@ from harness.model_provider import Answer, ModelProvider
 from harness.process import Failure, wait_until
 from harness.settle import control, settle
 from harness.testing import ProcessTest, program
+from harness.timers import real_timers
 from llm_nodes import CHAT, chat_body
 
 # A change of a row or a user comes with a write to the log, which would be missed first.
 without_the_log = mock.patch("harness.settle._lack_in_log", lambda *_: "")
 
 
+@real_timers
 class Replication(ProcessTest):
     """Two nodes behind proxies, which can cut them off from each other."""
 

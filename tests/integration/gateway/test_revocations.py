@@ -11,6 +11,7 @@ from harness.mock_provider import MockProvider
 from harness.oidc import Provider, RelyingParty, client_app
 from harness.process import wait_until
 from harness.testing import ProcessTest, program
+from harness.timers import real_timers
 
 ORIGIN = "http://localhost:8080"
 
@@ -115,6 +116,7 @@ class LocalSessions(RevocationTest):
         self.start(mesh_only)
         self.assert_outlives_everything()
 
+    @real_timers
     def test_a_silent_node_is_named_after_a_restart_until_it_is_given_up(self):
         a, b, c = self.start(mesh_only)
         c.process.signal(signal.SIGSTOP)

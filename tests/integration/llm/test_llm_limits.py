@@ -13,6 +13,7 @@ from harness.process import wait_until
 from harness.settle import settle
 from harness.testing import ProcessTest, program
 from harness.tiers import heavy
+from harness.timers import real_timers
 from harness.windows import wait_for_room_in_window
 from llm_nodes import CHAT, MESSAGES, NO_RETRIES, RESPONSES, GatewayTest, chat_body, events_of
 
@@ -248,6 +249,7 @@ class Restarts(LimitsTest):
         self.assertEqual([self.admitted(key, 6) for key in keys], [0, 0])
 
 
+@real_timers
 class Split(ProcessTest):
     """Each node is behind two proxies, which can cut it off."""
 

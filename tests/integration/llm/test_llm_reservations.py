@@ -12,6 +12,7 @@ from harness.billing_provider import OUTPUT_PRICE
 from harness.model_provider import Answer
 from harness.process import wait_until
 from harness.tiers import slow
+from harness.timers import real_timers
 from llm_bills import CLAUDE, GPT, LLAMA, BillTest
 from llm_nodes import CHAT, MESSAGES, RESPONSES, chat_body
 from test_llm_limits import wait_for_voters
@@ -254,6 +255,7 @@ class Cluster(BillTest):
         self.assertTrue(0.75 * team.amount < team.bill <= team.amount, team.bill)
 
     @slow("calls wait for a node that hangs")
+    @real_timers
     def test_beside_a_paused_node_a_call_is_served_or_gets_429(self):
         team, (a, b, c) = self.team(0.2), self.nodes
         _, [held], go_on = EitherWay.start_held(self, team, 1, maximum=4000, node=c)

@@ -7,6 +7,7 @@ import sqlite3
 from harness.admin import wait_for_cluster
 from harness.process import wait_until
 from harness.tiers import slow
+from harness.timers import real_timers
 from test_backups import BackupTest, edit, locked, paused
 
 
@@ -109,6 +110,7 @@ class Copies(BackupTest):
         wait_until(lambda: "usage_cut_short" in str(a.api.get("/incidents")), 60, "the loss is an incident")
 
     @slow("a member is paused for seconds")
+    @real_timers
     def test_a_stop_waits_for_a_member_that_is_paused_until_it_is_no_member(self):
         a, b = nodes = self.start(self.nodes("ab"))
         self.fill(nodes)

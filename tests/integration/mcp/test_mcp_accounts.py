@@ -14,6 +14,7 @@ from harness.mcp_server import LEGACY, META, MODERN, McpServer
 from harness.process import wait_until
 from harness.settle import settle
 from harness.testing import ProcessTest, program
+from harness.timers import real_timers
 from mcp_account_server import AccountServer
 from mcp_scene import echo
 
@@ -182,6 +183,7 @@ class AfterANewPassword(Scene):
         self.assertEqual([self.whoami(owner), self.whoami(other)], [{"robbed"}, {other.name}])
 
 
+@real_timers
 class CutOff(Scene):
     @classmethod
     def configure(cls, config, node):

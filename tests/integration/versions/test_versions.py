@@ -17,6 +17,7 @@ from harness.process import wait_until
 from harness.settle import control
 from harness.testing import ProcessTest, program, seen_headers
 from harness.tiers import heavy
+from harness.timers import real_timers
 from ldap_scene import SECRET, SERVICE, provider_block
 from steady import Traffic
 
@@ -251,6 +252,7 @@ class Absences(VersionsTest):
             self.assertEqual(self.marks(), {mark})
             self.wait_for_all()
 
+    @real_timers
     def test_a_node_that_cannot_run_the_version_serves_nobody_and_says_why(self):
         def bind():
             with contextlib.closing(ldap.Client(self.ldap_port["c"])) as client:

@@ -1,5 +1,6 @@
 // Wires the parts of a node from its configuration.
 #include <algorithm>
+#include <cstdlib>
 
 #include "admin/audit_copies.h"
 #include "admin/backup/backups.h"
@@ -44,6 +45,14 @@ std::string pod_for_kubectl(const Config& config, const config::Surroundings& ar
   const std::vector<std::string_view> labels = split(config.clusters.front().srv.names.front(), '.');
   // _membership._tcp.SERVICE.NAMESPACE.svc.DOMAIN
   return labels.size() > 4 && labels[4] == "svc" ? "-n " + std::string(labels[3]) + " " + pod : pod;
+}
+
+// On a busy machine a healthy node can be silent for seconds (tools/harness/timers.py).
+std::optional<Duration> silence_for_tests() {
+  const char* text = std::getenv("KITH_TEST_SILENCE_SECONDS");
+  const uint64_t seconds = parse_u64(text != nullptr ? text : "").value_or(0);
+  if (seconds == 0 || seconds > 3600) return std::nullopt;
+  return std::chrono::seconds(static_cast<int64_t>(seconds));
 }
 
 Result<void> check_renames_since_last_run(const std::string& note, const rows::Table& user_rows,
@@ -95,6 +104,7 @@ Result<void> Node::build_clusters() {
         .node_label = plane_ ? plane_->node_id() : std::string(),
     };
     options.incarnation = incarnation;
+    options.silence = silence_for_tests();
     options.guards_members_writes = [this] {
       return config::holds("refused_writes_are_damage", config_.gateway.compatibility);
     };

@@ -5,9 +5,9 @@ import re
 import subprocess
 import textwrap
 
-from harness.renewal import MOST_RENEWALS
 from harness.testing import ProcessTest, program
 from harness.tiers import TESTS
+from runner.renewal import MOST_RENEWALS
 
 ROOT = TESTS.parent
 HEAD = """
