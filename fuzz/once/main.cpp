@@ -58,6 +58,6 @@ int main(int count, char** arguments) {
   }
   std::printf("%zu inputs\n", inputs);
   if (inputs > 0) return 0;
-  std::fprintf(stderr, "%s is missing or empty: each target has a corpus (CONTRIBUTING.md)\n", arguments[2]);
+  std::fprintf(stderr, "%s is missing or empty: each target has a corpus (docs/fuzzing.md)\n", arguments[2]);
   return 1;
 }

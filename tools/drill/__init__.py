@@ -1,4 +1,6 @@
-"""The drill: real nodes, a random story of acts and faults, and a model that checks each step. See CONTRIBUTING.md.
+"""The drill: real nodes, a random story of acts and faults, and a model that checks each step.
+
+docs/contributing/drill.md explains it. These are its parts:
 
   topologies/  how nodes are joined              features/    what gives and takes access, or stores something
   operations/  what an operator does to nodes    faults/      what happens to them
