@@ -26,11 +26,12 @@ jobs:
       CACHES: |
         ~/.cache/ccache
         ~/.cache/kith
+        ~/.npm
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git zstd
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # the history says which files have changed since the linter and the tools last passed
+          fetch-depth: 0 # the history says which files have changed since clang-tidy last passed
           persist-credentials: false
       - uses: actions/cache/restore@v4
         with:

@@ -31,7 +31,7 @@ class Nslcd(RecipeTest):
         need("unshare", "nsenter")
         daemon, module = PEERS / "nslcd/usr/sbin", next(PEERS.glob("libnss-ldapd/**/libnss_ldap.so.2"), None)
         if not daemon.exists() or not module:
-            raise unittest.SkipTest("needs nslcd and libnss-ldapd, which ./dev test e2e unpacks")
+            raise unittest.SkipTest("needs nslcd and libnss-ldapd, which ./dev test heavy unpacks")
         cls.use(daemon)
         cls.env["LD_LIBRARY_PATH"] = module.parent
         if subprocess.run(["unshare", "--mount", "true"], capture_output=True).returncode != 0:

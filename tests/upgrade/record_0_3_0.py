@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes all of 0.3.0/ but its configurations anew. KITH_0_3_0_BIN has to be the program of release 0.3.0.
+"""Writes the archive of release 0.3.0 anew, but for its configurations. The argument is that release's program.
 
 It needs root, for a network namespace in which port 8080 is free, and Debian's pebble and dnsmasq-base.
 """

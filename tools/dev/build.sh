@@ -4,8 +4,8 @@
 # The same compile in another clone is a hit in the compiler cache.
 export CCACHE_BASEDIR="$root" CCACHE_NOHASHDIR=1
 
-# The last release, from which a cluster is upgraded node by node.
-previous_release=d14315555
+# The commit of the last release, from which a cluster is upgraded node by node.
+previous_release="$(sed -n 's/^VERSION, COMMIT = .*"\(.*\)"$/\1/p' "$root/tests/upgrade/previous.py")"
 # What stands before a long command: nothing, or idle.py in the steps of ./dev test that run beside others.
 priority=()
 # The files that are compiled alone and not in their large units, divided by semicolons (cmake/Units.cmake).
@@ -72,16 +72,19 @@ build_preset() {
 # and new counts compile everything again, so a profile lasts until the program or the workload changes. With
 # KITH_KEEP_PROFILE set, the machine's last profile serves however old it is.
 build_tuned() {
-  local profile=build/training/kith.profdata kept="${XDG_CACHE_HOME:-$HOME/.cache}/kith/kith.profdata"
+  local kept="${XDG_CACHE_HOME:-$HOME/.cache}/kith/profile"
   need_packages "to tune the program" "${tuning_packages[@]}"
-  mkdir -p "${profile%/*}" "${kept%/*}"
-  if [[ -z "${KITH_KEEP_PROFILE:-}" || ! -f "$kept" ]]; then
-    train "$profile" && cp -p "$profile" "$kept" || return
-  elif [[ ! -f "$profile" ]]; then
-    cp -p "$kept" "$profile" || return
+  mkdir -p build/training "$kept"
+  if [[ -z "${KITH_KEEP_PROFILE:-}" || ! -f "$kept/kith.profdata" ]]; then
+    train build/training/kith.profdata && copy_profile build/training "$kept" || return
+  elif [[ ! -f build/training/kith.profdata ]]; then
+    copy_profile "$kept" build/training || return
   fi
   build_ordered tuned "$@"
 }
+
+# copy_profile FROM TO: order.py reads the counts of idle nodes beside the profile, which comes last and stands for all.
+copy_profile() { cp -p "$1"/idle-*.profraw "$1/kith.profdata" "$2"; }
 
 # train PROFILE
 train() {

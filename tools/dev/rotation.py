@@ -3,25 +3,29 @@
     rotation.py show                 lists the parts for people
     rotation.py matrix               lists them as JSON, each with its build, for the nightly workflow
     rotation.py choose WORD          prints "PART K/N" for each part that `./dev test WORD` runs
-    rotation.py passed PART COMMIT   records a pass
-    rotation.py commit PART          prints the commit of the part's last pass, if it has one
+    rotation.py begin PART           prints the subject of a run that begins now, or fails if this machine cannot run it
+    rotation.py passed PART SUBJECT  records a pass
+    rotation.py subject PART         prints the subject of the part's last pass, if it has one
     rotation.py tools-have-passed    exits with 0 if the tools are as they were when their tests last passed
 
+A subject is what has passed: a commit, with "+edits" if the tree differed, or for `tools` a hash of their files.
 The record is a file of the repository, so that the rotation goes on at a new machine and the gate is the same at all.
 """
 
 import dataclasses
 import datetime
+import functools
 import json
-import os
 import pathlib
+import subprocess
 import sys
 from typing import NamedTuple
 
-from lint.files import changed_since
+from lint.files import all_files, changed_since
+from lint.memory import digest, file_hash
 
 RECORD = pathlib.Path("tests/rotation.txt")
-HEAD = "# When each part of the rotation last passed, and at which commit. ./dev test writes this file.\n"
+HEAD = "# When each part of the rotation last passed, and on what. ./dev test writes this file.\n"
 TOOLS = "tools dev .ci cmake conftest.py pytest.ini .clang-tidy .clang-format tests/integration/dev".split()
 
 
@@ -55,8 +59,14 @@ CHECKS = (
     Check("engines", 2, "tuned", "the release under Docker, systemd and Kubernetes", needs_root=True),
     Check("soak", 6, "tuned", "reloads, restarts, slow clients, kills and splits, in their long forms"),
     Check("gcc-sanitizers", 1, "sanitized", "the C++ tests with the sanitizers of g++"),
+    Check("gcc-sanitized", 5, "sanitized", "the process tests with the sanitizers of g++"),
     Check("analyzer", 6, "files", "Clang's static analyzer"),
 )
+
+
+@functools.cache
+def has_namespaces() -> bool:
+    return subprocess.run(["unshare", "--net", "true"], capture_output=True).returncode == 0
 
 
 class Part(NamedTuple):
@@ -69,12 +79,12 @@ class Part(NamedTuple):
 
     @property
     def can_run(self) -> bool:
-        return os.geteuid() == 0 or not (self.check.needs_root or self.name == "soak-6")  # it splits the network
+        return not (self.check.needs_root or self.name == "soak-6") or has_namespaces()  # that share splits the network
 
 
 class Pass(NamedTuple):
     time: str
-    commit: str
+    subject: str
 
 
 PARTS = [Part(check, share) for check in CHECKS for share in range(1, check.shares + 1)]
@@ -84,12 +94,12 @@ NEVER = Pass("", "")
 def passes() -> dict[str, Pass]:
     rows = [line.split() for line in RECORD.read_text().splitlines() if line.strip() and line[0] != "#"]
     if any(len(row) != len(Pass._fields) + 1 for row in rows):
-        sys.exit(f"dev: {RECORD} has a line that is not PART TIME COMMIT. After a conflict, keep the later pass.")
-    return {name: Pass(time, commit) for name, time, commit in rows}
+        sys.exit(f"dev: {RECORD} has a line that is not PART TIME SUBJECT. After a conflict, keep the later pass.")
+    return {name: Pass(time, subject) for name, time, subject in rows}
 
 
-def record(name: str, commit: str) -> None:
-    known = passes() | {name: Pass(f"{datetime.datetime.now(datetime.UTC):%FT%TZ}", commit)}
+def record(name: str, subject: str) -> None:
+    known = passes() | {name: Pass(f"{datetime.datetime.now(datetime.UTC):%FT%TZ}", subject)}
     rows = [f"{part.name:<15} {' '.join(known[part.name])}\n" for part in PARTS if part.name in known]
     RECORD.write_text(HEAD + "".join(rows))
 
@@ -106,9 +116,7 @@ def choose(word: str) -> list[Part]:
     named = [most_overdue()] if word == "next" else [p for p in PARTS if word in ("all", p.name, p.check.name)]
     if not named:
         sys.exit(f"dev: {word} is no room in a layer of src/, and no part (./dev test parts lists them)")
-    if refused := [part.name for part in named if not part.can_run]:
-        print(f"dev: left out, for want of root: {' '.join(refused)}", file=sys.stderr)
-    return [part for part in named if part.can_run] or sys.exit(1)
+    return named
 
 
 def show() -> None:
@@ -119,9 +127,17 @@ def show() -> None:
     print(f"\n./dev test next runs {most_overdue().name}. A name without its number runs each of its shares.")
 
 
-def tools_have_passed() -> bool:
-    changed = changed_since(passes().get("tools", NEVER).commit)
-    return changed is not None and not any(pathlib.Path(name).is_relative_to(top) for name in changed for top in TOOLS)
+def hash_of_tools() -> str:
+    names = [name for name in all_files() if any(f"{name}/".startswith(f"{top}/") for top in TOOLS)]
+    return digest([[name, file_hash(name)] for name in names])[:12]
+
+
+def present_commit() -> str:
+    changed = changed_since("HEAD")
+    if changed is None:
+        return "unknown"
+    commit = subprocess.check_output(["git", "rev-parse", "--short=12", "HEAD"], text=True).strip()
+    return f"{commit}+edits" if changed - {str(RECORD)} else commit
 
 
 def main(arguments: list[str]) -> None:
@@ -132,12 +148,16 @@ def main(arguments: list[str]) -> None:
             print(json.dumps([{"part": part.name, "build": part.check.build} for part in PARTS]))
         case ["choose", word]:
             print(*(f"{part.name} {part.share}/{part.check.shares}" for part in choose(word)), sep="\n")
-        case ["passed", name, commit]:
-            record(name, commit)
-        case ["commit", name]:
-            print(passes().get(name, NEVER).commit)
+        case ["begin", name]:
+            if not choose(name)[0].can_run:
+                sys.exit(f"dev: {name} needs root, with the right to make namespaces")
+            print(hash_of_tools() if name == "tools" else present_commit())
+        case ["passed", name, subject]:
+            record(name, subject)
+        case ["subject", name]:
+            print(passes().get(name, NEVER).subject)
         case ["tools-have-passed"]:
-            sys.exit(not tools_have_passed())
+            sys.exit(passes().get("tools", NEVER).subject != hash_of_tools())
         case _:
             sys.exit(__doc__)
 

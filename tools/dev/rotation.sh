@@ -16,25 +16,28 @@ run_rotation() {
     say "the part $name"
     run_part "$name" || failed_parts+=("$name")
   done
-  ((${#chosen_parts[@]} == 1)) || say "of ${#chosen_parts[@]} parts, these have failed: ${failed_parts[*]:-none}"
+  ((${#chosen_parts[@]} == 1)) || say "of ${#chosen_parts[@]} parts, these have not passed: ${failed_parts[*]:-none}"
   ((${#failed_parts[@]} == 0))
 }
 
 run_part() {
-  local commit
-  commit="$(git rev-parse --short=12 HEAD 2>/dev/null)" || commit="" # now, since others may be made meanwhile
+  local subject
+  subject="$(rotation begin "$1")" || return # now, since the tree may change meanwhile
   run_tests "$1" "$part_minutes" run_step_as "$1" "part_${1%-[0-9]*}" || return
-  if is_narrowed || [[ -z "$commit" ]] || has_only_skipped; then
-    say "this is not recorded as a pass of $1, which takes a whole run in a clone"
-  else
-    rotation passed "$1" "$commit"
+  if has_only_skipped; then
+    say "$1 has not passed, since each of its tests was skipped"
+    return 1
   fi
+  if is_narrowed; then say "variables have narrowed this run, so it is not recorded"; else rotation passed "$1" "$subject"; fi
 }
 
 has_only_skipped() { grep -qs '"verdict": "skip"' "$results"/*.json && ! grep -qs '"verdict": "ok"' "$results"/*.json; }
 
 # A new profile compiles everything again, which takes longer than a part may. A former one tunes the same hot paths.
 build_packaged() { KITH_KEEP_PROFILE=1 build_tuned "$@"; }
+
+# run_share PRESET: the process tests of the gate, `slow` and `browsers`, on another build.
+run_share() { need_linters && run_processes "$1" "not heavy and not previous and not tools" --share "$share"; }
 
 # run_one_by_one [ARGUMENT of pytest]...: on the packages' program, whatever their marks.
 run_one_by_one() { KITH_JOBS=1 run_processes tuned "heavy or not heavy" "$@"; }
@@ -44,7 +47,6 @@ run_one_by_one() { KITH_JOBS=1 run_processes tuned "heavy or not heavy" "$@"; }
 part_tools() { need_peers && need_linters && step_programs && run_processes quick tools tests/integration/dev; }
 
 part_slow() {
-  unset KITH_PREVIOUS_BIN
   need_slow_peers && step_programs && run_processes quick slow --share "$share" tests/integration tests/upgrade
 }
 
@@ -67,11 +69,7 @@ part_drill() {
 
 part_sanitizers() { build_preset debug all && run_ctest unit debug; }
 
-part_sanitized() {
-  unset KITH_PREVIOUS_BIN
-  need_slow_peers && need_linters && build_preset debug "${process_programs[@]}" || return
-  run_processes debug "not heavy and not tools" --share "$share"
-}
+part_sanitized() { need_slow_peers && build_preset debug "${process_programs[@]}" && run_share debug; }
 
 part_tsan() {
   local programs=(runtime_tests platform_tests state_tests net_tests http_tests cluster_tests redis_tests gateway_tests
@@ -83,11 +81,12 @@ part_tsan() {
 # Packagers may take g++, whose coroutines have faults that Clang's have not (src/core/runtime/task.h). Some of its
 # warnings come from its optimizer, and the preset makes each an error.
 part_gcc() {
-  unset KITH_PREVIOUS_BIN
   need_peers && build_preset gcc "${process_programs[@]}" && run_processes gcc "$unmarked and not tools"
 }
 
-part_gcc-sanitizers() { build_preset sanitized all && KITH_SIM_SEEDS=1 run_ctest unit sanitized; }
+part_gcc-sanitizers() { build_preset sanitized all && run_ctest unit sanitized; }
+
+part_gcc-sanitized() { need_slow_peers && build_preset sanitized "${process_programs[@]}" && run_share sanitized; }
 
 part_tidy() { cmd_lint --all --results "$results/$step.checks.json"; }
 
@@ -109,11 +108,7 @@ part_seeds() {
 
 # ---- On the packages' program
 
-part_optimized() {
-  unset KITH_PREVIOUS_BIN
-  need_slow_peers && need_linters && build_packaged "${process_programs[@]}" || return
-  run_processes tuned "not heavy and not tools" --share "$share"
-}
+part_optimized() { need_slow_peers && build_packaged "${process_programs[@]}" && run_share tuned; }
 
 part_heavy() {
   need_slow_peers && build_packaged "${process_programs[@]}" || return

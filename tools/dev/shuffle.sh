@@ -23,14 +23,13 @@ cmd_shuffle() {
   need_slow_peers
   need_linters
   build_preset quick "${process_programs[@]}"
-  unset KITH_PREVIOUS_BIN
   while ((${#compilers[@]} < load)); do
     compile_while $$ &
     compilers+=($!)
   done
   for ((round = 1; round <= rounds; ++round, ++seed)); do
     say "round $round of $rounds; this order again: ./dev shuffle --rounds 1 --seed $seed --load $load ${chosen[*]@Q}"
-    run_step_as "round$round" run_processes quick "not heavy" --shuffle "$seed" "${chosen[@]}" || true
+    run_step_as "round$round" run_processes quick "not heavy and not previous" --shuffle "$seed" "${chosen[@]}" || true
   done
   ((load == 0)) || kill "${compilers[@]}"
   python3 tools/dev/summary.py "$results" "$((SECONDS - started))" 0

@@ -17,15 +17,16 @@ narrowing_variables=(GTEST_FILTER PYTEST_ADDOPTS KITH_SIM_SEEDS KITH_SIM_SEED KI
 # What ./dev test runs: an expression for `ctest -R`, folders or files, and an expression of pytest's marks.
 chosen_ctests=.
 chosen_processes=("${process_folders[@]}")
-unmarked="not slow and not heavy"
+unmarked="not slow and not heavy and not previous"
 chosen_marks="$unmarked"
 gate_minutes=25
 
 cmd_test() {
   local chosen="${1:-}"
   (($# <= 1)) || die "./dev test takes one room, one part or one path"
+  [[ "$chosen" != -h && "$chosen" != --help ]] || { usage && return; }
+  need_packages "to test" python3=python3 git=git
   case "$chosen" in
-    -h | --help) usage ;;
     "") run_tests main 0 tests_main ;;
     gate) run_tests gate "$gate_minutes" tests_gate ;;
     changed | unit | processes) run_tests "$chosen" 0 "tests_$chosen" ;;
@@ -88,7 +89,7 @@ tests_main() {
   run_beside "unit processes ${1:-}" "scenarios ${2:-}"
 }
 
-# What runs depends on the commit alone. Only clang-tidy remembers anything, which is the texts that it has passed.
+# Which tests run depends on the commit alone. Only clang-tidy spares what it knows to have passed.
 tests_gate() {
   unset "${narrowing_variables[@]}"
   need_slow_peers
@@ -147,7 +148,6 @@ step_scenarios() {
 }
 
 step_processes() {
-  unset KITH_PREVIOUS_BIN
   # What has changed may reach only tests of the rotation.
   local allow=()
   [[ "$chosen" != changed ]] || allow=(if_any)
@@ -244,7 +244,7 @@ run_ctest() {
 # Returns 5 if no test has these marks.
 run_processes() {
   local preset="$1" marks="$2" jobs=$((4 * $(nproc))) status=0 out
-  [[ "$preset" != debug ]] || jobs=$((jobs / 2))
+  [[ "$preset" != debug && "$preset" != sanitized ]] || jobs=$((jobs / 2))
   shift 2
   jobs="${KITH_JOBS:-$((jobs < 16 ? jobs : 16))}"
   [[ "$marks" != heavy && "$jobs" != 1 ]] || jobs=0

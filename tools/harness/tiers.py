@@ -46,8 +46,8 @@ def long_classes() -> frozenset[tuple[pathlib.Path, str]]:
 
 
 def tier_of(file: pathlib.Path, case: type, method: str) -> str:
-    """Returns the mark "heavy", "slow" or "tools", or "" for a test that always runs."""
-    for tier in "heavy", "slow":
+    """Returns the mark "heavy", "previous", "slow" or "tools", or "" for a test that always runs."""
+    for tier in "heavy", "previous", "slow":
         if any(hasattr(marked, f"{tier}_because") for marked in (case, getattr(case, method))):
             return tier
     if file.parent.name == "e2e" or (file.resolve(), case.__name__) in long_classes():

@@ -90,8 +90,11 @@ def run_tidy(sources: list[str], chosen: argparse.Namespace) -> str:
     if chosen.share:
         due = [name for name in due if chosen.share.has(os.path.dirname(name))]
     if not chosen.all and not chosen.analyzer:
-        for changed in map(changed_since, chosen.passed):
-            due = [name for name in due if changed is None or name in changed]
+        for commit in [one for one in chosen.passed if one]:
+            if (changed := changed_since(commit)) is None:
+                print(f"    note: {commit} is not in this clone's history, so its pass spares clang-tidy nothing")
+            else:
+                due = [name for name in due if name in changed]
         due = [name for name in due if not tidy.has_passed_text(name)]
     print(f"    clang-tidy checks {len(due)} of {len(sources)} files", flush=True)
     return "".join(tidy.run(due))

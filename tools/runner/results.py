@@ -35,14 +35,15 @@ class Results:
             log = report.longreprtext + "".join(f"\n--- {title} ---\n{text}" for title, text in report.sections)
             result["log"] = f"{result.get('log', '')}{log}\n"
             if isinstance(report, pytest.TestReport):  # a file that cannot be imported has lost no race
-                result["again"] = self._command_for(name)
+                # The clean-up of a class is charged to its last test, whichever test has made it fail.
+                result["again"] = self._command_for(name.rpartition("::")[0] if report.when == "teardown" else name)
             # At once, since a run takes minutes and CI may not wait for its end.
             terminal = self._config.pluginmanager.get_plugin("terminalreporter")
             terminal.write_line(f"\nFAILED {name}\n{log}")
             terminal.flush()
 
     def _command_for(self, name: str) -> list[str]:
-        options = [f"--bin={self._config.getoption('bin')}"]
+        options = [f"--bin={self._config.getoption('bin')}", "-m", self._config.getoption("markexpr")]
         if (timeout := self._config.getoption("timeout")) is not None:
             options.append(f"--timeout={timeout:g}")
         return ["env", *self._variables, sys.executable, "-m", "pytest", "-q", *options, name]

@@ -1,4 +1,4 @@
-"""Secrets from Vault and AWS Secrets Manager: against stand-ins, and in the third tier against Vault and moto."""
+"""Secrets from Vault and AWS Secrets Manager: against stand-ins, and in the heavy tests against Vault and moto."""
 
 import json
 import os

@@ -98,6 +98,16 @@ class Retries(ProcessTest):
         self.assertEqual(self.with_tests(tests), (1, "1 passed, 2 failed, 0 skipped"))
         self.assertEqual(self.runs("test_a", "test_b"), [1, 2])
 
+    def test_a_clean_up_that_fails_because_of_an_earlier_test_is_not_flaky(self):
+        tests = """
+            @classmethod
+            def setUpClass(cls):
+                cls.divisors = [1]
+                cls.addClassCleanup(lambda: 1 / cls.divisors[-1])
+            def test_a(self): self.divisors.append(0)
+            """
+        self.assertEqual(self.with_tests(tests), (1, "1 passed, 1 failed, 0 skipped"))
+
     def test_a_flaky_test_does_not_cover_another_failure_of_its_step(self):
         outcome = self.with_tests("def test_a(self): self.fail_in(1)", afterwards="false")
         self.assertEqual(outcome, (1, "2 passed, 1 failed, 0 skipped"))

@@ -1,7 +1,6 @@
 """Which parts ./dev test runs and what it records in tests/rotation.txt, in a small clone with stand-ins for them."""
 
 import json
-import os
 import pathlib
 import re
 import subprocess
@@ -74,13 +73,33 @@ class Rotation(ProcessTest):
     def test_a_narrowed_run_and_one_that_skips_everything_are_not_recorded(self):
         skipped = json.dumps([{"name": "one", "verdict": "skip", "seconds": 0}])
         self.ran("PYTEST_ADDOPTS='-k one' cmd_test slow-1")
-        self.ran(f"""part_tsan() {{ echo '{skipped}' >"$results/tsan.tests.json"; }}; cmd_test tsan""")
+        self.ran(f"""part_tsan() {{ echo '{skipped}' >"$results/tsan.tests.json"; }}; cmd_test tsan""", status=1)
         self.assertEqual(self.recorded(), [])
 
-    @unittest.skipUnless(os.geteuid() == 0, "without root some parts are left out")
+    def with_namespaces(self, are_allowed):
+        self.write("build/unshare", f"#!/bin/sh\nexit {int(not are_allowed)}\n").chmod(0o755)
+        return 'PATH="$root/build:$PATH"'
+
     def test_all_runs_each_part_of_the_nightly_workflow(self):
-        self.assertEqual([line.split()[0] for line in self.ran("cmd_test all")], self.parts())
+        ran = self.ran(f"{self.with_namespaces(True)}; cmd_test all")
+        self.assertEqual([line.split()[0] for line in ran], self.parts())
         self.assertEqual(self.recorded(), self.parts())
+
+    def test_a_part_that_the_machine_cannot_run_fails_by_name_and_is_never_the_next(self):
+        done = self.dev(f"{self.with_namespaces(False)}; cmd_test soak")
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("soak-6 needs root", done.stderr)
+        self.assertRegex(done.stdout, r"have not passed: soak-6\n$")
+        self.record.write_text("".join(f"{name} 2001 abc\n" for name in self.parts() if name != "packages"))
+        self.assertEqual(self.ran(f"{self.with_namespaces(False)}; cmd_test next"), ["slow-1 1/2"])
+
+    def test_a_pass_names_a_commit_only_if_the_tree_was_that_commit(self):
+        commit = self.git("rev-parse", "--short=12", "HEAD").strip()
+        self.ran("cmd_test tsan; cmd_test tidy")
+        self.assertEqual(self.dev("rotation subject tidy").stdout, f"{commit}\n")
+        self.write("src.cpp", "")
+        self.ran("cmd_test tidy")
+        self.assertEqual(self.dev("rotation subject tidy").stdout, f"{commit}+edits\n")
 
     def test_a_wrong_name_and_a_damaged_record_are_refused_with_the_remedy(self):
         self.assertIn("./dev test parts lists them", self.dev("cmd_test slow-9").stderr)

@@ -102,7 +102,7 @@ class Lint(ProcessTest):
         release = self.commit()
         self.assert_clean("--passed", release, "--passed", "")
         self.assert_found(["bugprone-integer-division"], "--passed", release, "--all")
-        self.assert_found(["checks 2 of 2 files"], "--passed", "0123456789ab")
+        self.assert_found(["not in this clone's history", "checks 2 of 2 files"], "--passed", f"{release}+edits")
         self.write("src/new.cpp", "double third(int value) { return value / 3; }\n")
         self.assert_found(["checks 1 of 3 files", "src/new.cpp:1:"], "--passed", release)
         self.assert_clean("--passed", release, "--passed", self.commit())
