@@ -76,22 +76,22 @@ class Rotation(ProcessTest):
         self.ran(f"""part_tsan() {{ echo '{skipped}' >"$results/tsan.tests.json"; }}; cmd_test tsan""", status=1)
         self.assertEqual(self.recorded(), [])
 
-    def with_namespaces(self, are_allowed):
-        self.write("build/unshare", f"#!/bin/sh\nexit {int(not are_allowed)}\n").chmod(0o755)
+    def without_namespaces(self):
+        self.write("build/unshare", "#!/bin/sh\nexit 1\n").chmod(0o755)
         return 'PATH="$root/build:$PATH"'
 
     def test_all_runs_each_part_of_the_nightly_workflow(self):
-        ran = self.ran(f"{self.with_namespaces(True)}; cmd_test all")
+        # A whole run of each would start Python five times.
+        ran = self.ran('run_part() { step="$1" "part_${1%-[0-9]*}"; }; cmd_test all')
         self.assertEqual([line.split()[0] for line in ran], self.parts())
-        self.assertEqual(self.recorded(), self.parts())
 
     def test_a_part_that_the_machine_cannot_run_fails_by_name_and_is_never_the_next(self):
-        done = self.dev(f"{self.with_namespaces(False)}; cmd_test soak")
+        done = self.dev(f"{self.without_namespaces()}; cmd_test engines")
         self.assertEqual(done.returncode, 1)
-        self.assertIn("soak-6 needs root", done.stderr)
-        self.assertRegex(done.stdout, r"have not passed: soak-6\n$")
+        self.assertIn("engines-1 needs root", done.stderr)
+        self.assertRegex(done.stdout, r"have not passed: engines-1 engines-2\n$")
         self.record.write_text("".join(f"{name} 2001 abc\n" for name in self.parts() if name != "packages"))
-        self.assertEqual(self.ran(f"{self.with_namespaces(False)}; cmd_test next"), ["slow-1 1/2"])
+        self.assertEqual(self.ran(f"{self.without_namespaces()}; cmd_test next"), ["slow-1 1/2"])
 
     def test_a_pass_names_a_commit_only_if_the_tree_was_that_commit(self):
         commit = self.git("rev-parse", "--short=12", "HEAD").strip()
