@@ -8,6 +8,7 @@ import json
 import pathlib
 import re
 import shlex
+import signal
 import subprocess
 import sys
 import time
@@ -62,4 +63,5 @@ def main(folder: pathlib.Path) -> None:
 
 
 if __name__ == "__main__":
+    signal.signal(signal.SIGINT, signal.SIG_DFL)  # the running test gets Ctrl-C too, and cleans up
     main(pathlib.Path(sys.argv[1]))

@@ -4,7 +4,7 @@
     rotation.py matrix               lists them as JSON, each with its build, for the nightly workflow
     rotation.py choose WORD          prints "PART K/N" for each part that `./dev test WORD` runs
     rotation.py begin PART           prints the subject of a run that begins now, or fails if this machine cannot run it
-    rotation.py passed PART SUBJECT  records a pass
+    rotation.py passed PART SUBJECT MINUTES   records a pass
     rotation.py subject PART         prints the subject of the part's last pass, if it has one
     rotation.py tools-have-passed    exits with 0 if the tools are as they were when their tests last passed
 
@@ -17,6 +17,7 @@ import datetime
 import functools
 import json
 import pathlib
+import signal
 import subprocess
 import sys
 from typing import NamedTuple
@@ -25,7 +26,7 @@ from lint.files import all_files, changed_since
 from lint.memory import digest, file_hash
 
 RECORD = pathlib.Path("tests/rotation.txt")
-HEAD = "# When each part of the rotation last passed, and on what. ./dev test writes this file.\n"
+HEAD = "# When each part of the rotation last passed, on what, and in how many minutes. ./dev test writes this file.\n"
 TOOLS = "tools dev .ci cmake conftest.py pytest.ini .clang-tidy .clang-format tests/integration/dev".split()
 
 
@@ -85,21 +86,24 @@ class Part(NamedTuple):
 class Pass(NamedTuple):
     time: str
     subject: str
+    minutes: str
 
 
 PARTS = [Part(check, share) for check in CHECKS for share in range(1, check.shares + 1)]
-NEVER = Pass("", "")
+NEVER = Pass("", "", "")
 
 
 def passes() -> dict[str, Pass]:
     rows = [line.split() for line in RECORD.read_text().splitlines() if line.strip() and line[0] != "#"]
     if any(len(row) != len(Pass._fields) + 1 for row in rows):
-        sys.exit(f"dev: {RECORD} has a line that is not PART TIME SUBJECT. After a conflict, keep the later pass.")
-    return {name: Pass(time, subject) for name, time, subject in rows}
+        sys.exit(
+            f"dev: {RECORD} has a line that is not PART TIME SUBJECT MINUTES. After a conflict, keep the later pass."
+        )
+    return {name: Pass(*fields) for name, *fields in rows}
 
 
-def record(name: str, subject: str) -> None:
-    known = passes() | {name: Pass(f"{datetime.datetime.now(datetime.UTC):%FT%TZ}", subject)}
+def record(name: str, subject: str, minutes: str) -> None:
+    known = passes() | {name: Pass(f"{datetime.datetime.now(datetime.UTC):%FT%TZ}", subject, minutes)}
     rows = [f"{part.name:<15} {' '.join(known[part.name])}\n" for part in PARTS if part.name in known]
     RECORD.write_text(HEAD + "".join(rows))
 
@@ -115,15 +119,17 @@ def most_overdue() -> Part:
 def choose(word: str) -> list[Part]:
     named = [most_overdue()] if word == "next" else [p for p in PARTS if word in ("all", p.name, p.check.name)]
     if not named:
-        sys.exit(f"dev: {word} is no room in a layer of src/, and no part (./dev test parts lists them)")
+        sys.exit(f"dev: {word} is no room (src/LAYER/ROOM), no part (./dev test parts lists them) and no path of tests")
     return named
 
 
 def show() -> None:
     known = passes()
+    print(f"{'Part':<15} {'Last pass':<10} {'Minutes':>7}  What it runs")
     for part in PARTS:
         last = known.get(part.name, NEVER)
-        print(f"{part.name:<15} {last.time[:10] or 'never':<10}  {part.check.what if part.share == 1 else ''}".rstrip())
+        what = part.check.what + " (needs root)" * part.check.needs_root if part.share == 1 else ""
+        print(f"{part.name:<15} {last.time[:10] or 'never':<10} {last.minutes:>7}  {what}".rstrip())
     print(f"\n./dev test next runs {most_overdue().name}. A name without its number runs each of its shares.")
 
 
@@ -152,8 +158,8 @@ def main(arguments: list[str]) -> None:
             if not choose(name)[0].can_run:
                 sys.exit(f"dev: {name} needs root, with the right to make namespaces")
             print(hash_of_tools() if name == "tools" else present_commit())
-        case ["passed", name, subject]:
-            record(name, subject)
+        case ["passed", name, subject, minutes]:
+            record(name, subject, minutes)
         case ["subject", name]:
             print(passes().get(name, NEVER).subject)
         case ["tools-have-passed"]:
@@ -163,4 +169,5 @@ def main(arguments: list[str]) -> None:
 
 
 if __name__ == "__main__":
+    signal.signal(signal.SIGPIPE, signal.SIG_DFL)  # for `./dev test parts | head`
     main(sys.argv[1:])

@@ -21,14 +21,18 @@ run_rotation() {
 }
 
 run_part() {
-  local subject
+  local subject began=$SECONDS
   subject="$(rotation begin "$1")" || return # now, since the tree may change meanwhile
   run_tests "$1" "$part_minutes" run_step_as "$1" "part_${1%-[0-9]*}" || return
   if has_only_skipped; then
     say "$1 has not passed, since each of its tests was skipped"
     return 1
   fi
-  if is_narrowed; then say "variables have narrowed this run, so it is not recorded"; else rotation passed "$1" "$subject"; fi
+  if is_narrowed; then
+    say "variables have narrowed this run, so it is not recorded"
+  else
+    rotation passed "$1" "$subject" "$(((SECONDS - began + 59) / 60))"
+  fi
 }
 
 has_only_skipped() { grep -qs '"verdict": "skip"' "$results"/*.json && ! grep -qs '"verdict": "ok"' "$results"/*.json; }

@@ -26,13 +26,14 @@ cmd_test() {
   (($# <= 1)) || die "./dev test takes one room, one part or one path"
   [[ "$chosen" != -h && "$chosen" != --help ]] || { usage && return; }
   need_packages "to test" python3=python3 git=git
+  [[ ! "$chosen" =~ ^(\./)?(src|tests/unit)/[^/]+/([^/]+) ]] || chosen="${BASH_REMATCH[3]}" # a path within a room
   case "$chosen" in
     "") run_tests main 0 tests_main ;;
     gate) run_tests gate "$gate_minutes" tests_gate ;;
     changed | unit | processes) run_tests "$chosen" 0 "tests_$chosen" ;;
     parts) rotation show ;;
     */*)
-      [[ -e "${chosen%%::*}" ]] || die "no such file or folder: $chosen"
+      [[ -e "${chosen%%::*}" ]] || die "no such file or folder in $root: $chosen"
       run_tests path 0 run_step path
       ;;
     *)
@@ -170,7 +171,9 @@ step_path() {
   keep_edited_files_apart
   need_slow_peers
   need_linters
-  step_programs && run_processes quick "not heavy" "$chosen"
+  step_programs || return
+  run_processes quick "not heavy" "$chosen" ||
+    die "not all tests have run. If none has, $chosen names no process test, or only heavy ones (docs/contributing/checks.md)"
 }
 
 step_room() {

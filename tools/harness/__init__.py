@@ -3,6 +3,7 @@
   process    a place for one run: temporary folder, free ports, child processes that end with it
   cluster    kith nodes: their configuration files, start, kill -9, SIGTERM, /status
   journey_files  nodes whose files `kith init` and `kith join` have written
+  testing    the base classes of tests: ProcessTest and SharedClusterTest
   settle     waits until replication and the records of usage have caught up
   contract   checks responses of the admin API against its OpenAPI document, with python3-jsonschema
   unshared   gives each test of a class a scene of its own

@@ -143,6 +143,8 @@ def main() -> int:
     failed = [{"name": outcome, "verdict": "FAILED", "seconds": 0} for outcome in outcomes if outcome]
     if chosen.results:
         chosen.results.write_text(json.dumps(failed))
+    if failed:
+        print(f"    {len(failed)} of {len(outcomes)} checks have failed. --fix mends what the formatters have found.")
     return 1 if failed else 0
 
 

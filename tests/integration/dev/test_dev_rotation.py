@@ -61,7 +61,7 @@ class Rotation(ProcessTest):
         self.assertEqual(self.recorded(), ["slow-1", "browsers"])
         years = {"tsan": 2001, "slow-2": 2002}
         self.record.write_text(
-            "".join(f"{name} {years.get(name, 2003)}-01-01T00:00:00Z abc\n" for name in self.parts())
+            "".join(f"{name} {years.get(name, 2003)}-01-01T00:00:00Z abc 1\n" for name in self.parts())
         )
         self.assertEqual(self.ran("cmd_test next; cmd_test next"), ["tsan 1/1", "slow-2 2/2"])
 
@@ -90,7 +90,7 @@ class Rotation(ProcessTest):
         self.assertEqual(done.returncode, 1)
         self.assertIn("engines-1 needs root", done.stderr)
         self.assertRegex(done.stdout, r"have not passed: engines-1 engines-2\n$")
-        self.record.write_text("".join(f"{name} 2001 abc\n" for name in self.parts() if name != "packages"))
+        self.record.write_text("".join(f"{name} 2001 abc 1\n" for name in self.parts() if name != "packages"))
         self.assertEqual(self.ran(f"{self.without_namespaces()}; cmd_test next"), ["slow-1 1/2"])
 
     def test_a_pass_names_a_commit_only_if_the_tree_was_that_commit(self):
